@@ -137,15 +137,15 @@ func (r *Replica) admitAt(ctx context.Context, leader store.ServerID, request fa
 	default:
 		_, err := r.cfg.Peers.Call(ctx, leader, methodAdmit, t.encode(request))
 		if err == nil {
-			return r.hold(leader, t), nil
+			return r.hold(ctx, leader, t), nil
 		}
-		r.wg.Go(func() { r.tell(leader, methodRelease, t) })
+		r.wg.Go(func() { r.tell(ctx, leader, methodRelease, t) })
 		// A leader of an earlier release has no queue. This node's own still bounds its commands.
 	}
 	if ctx.Err() != nil || r.admission.leases.acquire(ctx, t, request) != nil {
 		return nil, notAdmitted(ctx)
 	}
-	return r.hold(r.cfg.Self, t), nil
+	return r.hold(ctx, r.cfg.Self, t), nil
 }
 
 // watchLeader returns the reason to stop waiting at leader, or nil when ctx ends.
@@ -171,24 +171,24 @@ func notAdmitted(ctx context.Context) error {
 
 // hold renews a lease until release is called. A node that has stopped serving lets it expire, so
 // that it does not hold up the others.
-func (r *Replica) hold(leader store.ServerID, t ticket) (release func()) {
-	held, release := context.WithCancel(context.Background())
+func (r *Replica) hold(ctx context.Context, leader store.ServerID, t ticket) (release func()) {
+	held, release := context.WithCancel(context.WithoutCancel(ctx))
 	r.wg.Go(func() {
 		for task.Sleep(held, leaseTime/4) {
 			if _, err := r.quorumLost(); err == nil {
-				r.tell(leader, methodRenew, t)
+				r.tell(ctx, leader, methodRenew, t)
 			}
 		}
-		r.tell(leader, methodRelease, t)
+		r.tell(ctx, leader, methodRelease, t)
 	})
 	return release
 }
 
-// tell renews or releases a ticket. If that fails, the lease expires.
-func (r *Replica) tell(leader store.ServerID, method string, t ticket) {
+// tell renews or releases a ticket, also after ctx has ended. If that fails, the lease expires.
+func (r *Replica) tell(ctx context.Context, leader store.ServerID, method string, t ticket) {
 	switch {
 	case leader != r.cfg.Self:
-		ctx, cancel := context.WithTimeout(context.Background(), leaseTime/4)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaseTime/4)
 		defer cancel()
 		_, _ = r.cfg.Peers.Call(ctx, leader, method, t.encode(fairqueue.Request{}))
 	case method == methodRenew:

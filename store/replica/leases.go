@@ -37,7 +37,7 @@ func newLeases() *leases {
 
 // acquire waits until the request is admitted, ctx ends, or the ticket is released.
 func (l *leases) acquire(ctx context.Context, t ticket, request fairqueue.Request) error {
-	held, end := context.WithCancel(context.Background())
+	held, end := context.WithCancel(context.WithoutCancel(ctx))
 	entry := &lease{end: end}
 	l.mu.Lock()
 	l.open[t] = entry
