@@ -182,7 +182,7 @@ func (n *Node) waitOwnEntry(ctx context.Context, term uint64) error {
 	if e == nil || e.term != term {
 		e = &ownEntry{term: term, done: make(chan struct{})}
 		b.own = e
-		go n.commitOwnEntry(e) // ends with Raft's word, as in apply
+		go n.commitOwnEntry(e) // ends with Raft's answer, or with the node
 	}
 	b.mu.Unlock()
 	for {
@@ -208,7 +208,7 @@ func (n *Node) committedIn(term uint64) bool {
 }
 
 func (n *Node) commitOwnEntry(e *ownEntry) {
-	e.err = n.raft.Barrier(enqueueTimeout).Error()
+	e.err = n.futureError(n.raft.Barrier(enqueueTimeout))
 	if e.err == nil && n.raft.CurrentTerm() != e.term {
 		e.err = errNotLeader // it may have been committed in the later term
 	}

@@ -91,15 +91,14 @@ func (t boundTransport) heartbeat(id raft.ServerID, to raft.ServerAddress, req *
 }
 
 // prepareHeartbeats runs until the node is closed. It waits for each result, so that futures do not
-// pile up while Raft's main thread is blocked. A Raft that is shut down may never deliver the last
-// result, so Close does not wait for this goroutine.
+// pile up while Raft's main thread is blocked.
 func (n *Node) prepareHeartbeats() {
 	for {
 		select {
 		case <-n.ctx.Done():
 			return
 		case <-n.heartbeats.prepare:
-			_ = n.raft.VerifyLeader().Error() // Raft itself steps down if this fails
+			_ = n.futureError(n.raft.VerifyLeader()) // Raft itself steps down if this fails
 		}
 	}
 }
