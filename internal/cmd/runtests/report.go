@@ -97,16 +97,20 @@ func skipReason(output []string) string {
 	return "no reason given"
 }
 
-// digest is a failed test's name with the first line of its first few messages. The summary repeats
-// it, because the full output is far up in a long log.
+// digest is a failed test's name with the first line of its first and last messages. The summary
+// repeats it, because the full output is far up in a long log.
 func digest(test string, output []string) string {
-	lines := []string{"FAILED " + test}
+	const first, last = 4, 6
+	var lines []string
 	for _, line := range output {
-		if logLine.MatchString(line) && len(lines) <= 4 {
-			lines = append(lines, fmt.Sprintf("    %.200s", strings.TrimSpace(line)))
+		if logLine.MatchString(line) {
+			lines = append(lines, fmt.Sprintf("\n    %.200s", strings.TrimSpace(line)))
 		}
 	}
-	return strings.Join(lines, "\n")
+	if len(lines) > first+last {
+		lines = slices.Replace(lines, first, len(lines)-last, "\n    ...")
+	}
+	return "FAILED " + test + strings.Join(lines, "")
 }
 
 func (r *report) skip(test, reason string) { r.skipped[reason] = append(r.skipped[reason], test) }

@@ -49,7 +49,9 @@ func TestFirstScreenSaysWhatIsWrong(t *testing.T) {
 	w.queueGrows()
 	w.machinesFail()
 
+	phone.see(".machines", "")
 	w.run("role", "set", phone.address, "--domain", "example.test")
+	phone.gone(".machines", "") // the open page still has the old role, and gets a report without nodes
 	phone.do(chromedp.Reload())
 	phone.see(".site-card", "MX: missing")
 	phone.gone(".machines", "")

@@ -24,13 +24,15 @@ function Overview({ screens }: { screens: AdminScreen[] }) {
   // What was true before the outage is not shown: it would say that all is well.
   if (error) return <Outage error={error} />;
   if (!report) return <Pending />;
+  // If the administrator's role is narrowed to domains while this page is open, the report has no nodes.
+  const nodes = report.nodes ?? [];
   return (
     <>
       <Verdict severity={shownSeverity(report.verdict)} sentence={said(report.verdict.sentence)} note={t.asOf(new Date(report.at).toLocaleTimeString(locale.value))}>
         {ofAll() && <ActionButton run={() => callOnce('health', { thorough: true }, checkPatienceMs).then(() => toast(t.checked))}>{t.checkNow}</ActionButton>}
       </Verdict>
       <Findings report={report} screens={screens} />
-      {ofAll() && <Machines nodes={report.nodes ?? []} />}
+      {nodes.length > 0 && <Machines nodes={nodes} />}
       {ofAll() && <div class="columns"><Queues report={report} /><Backups report={report} /><Certificates report={report} /></div>}
       <div class="columns"><DNS report={report} />{ofAll() && <Alerts />}{ofAll() && <Drill report={report} />}</div>
       {ofAll() && <NodeCertificates />}
