@@ -162,7 +162,7 @@ jepsen-ci: jepsen-build ## 3 minutes of faults: three nodes and an object store 
 jepsen-bites: ## show that the fault tests catch builds with a safety measure removed; 5 to 10 minutes
 	@.ci/tools go packages
 	go test -short -tags broken ./cluster/... ./store/...
-	go test -count=1 -tags broken -run TestPowerLossBitesABrokenNode ./cmd/quorumail
+	go test -count=1 -tags broken -run 'TestPowerLossBitesABrokenNode|TestMissingGuardsAreNoticed|TestFailingCommandIsSkipped' ./cmd/quorumail
 	QUORUMAIL_BITES=1 go test -count=1 -timeout 30m -v -run TestBrokenBuildsAreCaught ./jepsen/cmd/jepsen
 
 jepsen-regress: jepsen-build ## repeat the fault runs that once found a bug

@@ -25,6 +25,8 @@ type serverAddresses struct {
 	Edition uint64 `json:"edition,omitempty"` // of Set: the highest counts
 	// Worked is where it answered this node last, as a number: that works without a name server.
 	Worked string `json:"worked,omitempty"`
+	// Held is the newest committed entry that the server is known to have had; see reverted.go.
+	Held logMark `json:"held,omitzero"`
 	// host is where it connected from. Its port is not known from that.
 	host string
 }
@@ -39,6 +41,7 @@ func (w *serverAddresses) update(told serverAddresses, itself bool) (moved bool)
 		moved = moved || told.Set != w.Set
 		w.Set, w.Edition = told.Set, told.Edition
 	}
+	w.Held = later(w.Held, told.Held)
 	if moved {
 		w.Worked = "" // what is new is tried first
 	}
@@ -182,14 +185,23 @@ func withoutRepeats(all []string) []string {
 	})
 }
 
+func (b *addressBook) held(id ServerID) logMark {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if w := b.servers[id]; w != nil {
+		return w.Held
+	}
+	return logMark{}
+}
+
 // told is what the others may hear.
 func (b *addressBook) told() map[ServerID]serverAddresses {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	out := map[ServerID]serverAddresses{}
 	for id, w := range b.servers {
-		if w.Start > 0 || w.Edition > 0 {
-			out[id] = serverAddresses{Said: w.Said, Start: w.Start, Set: w.Set, Edition: w.Edition}
+		if w.Start > 0 || w.Edition > 0 || w.Held.Index > 0 {
+			out[id] = serverAddresses{Said: w.Said, Start: w.Start, Set: w.Set, Edition: w.Edition, Held: w.Held}
 		}
 	}
 	return out

@@ -184,6 +184,7 @@ func (n *Node) announce(id raft.ServerID) {
 	if !res.Success {
 		return // Raft finds out why with its next request
 	}
+	n.noteAcknowledged(id, &req)
 	if commit <= req.PrevLogEntry {
 		n.retention.appended(id, &req) // it has caught up
 	}

@@ -112,6 +112,9 @@ func (n *Node) askBarrier() (uint64, error) {
 	if len(res) != 8 && len(res) != commitNewsBytes {
 		return 0, errors.New("the leader sent a malformed reply to a read barrier")
 	}
+	if err := n.checkBarrier(res); err != nil {
+		return 0, err
+	}
 	n.hearNews(leader, res)
 	return binary.BigEndian.Uint64(res), nil
 }

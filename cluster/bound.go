@@ -39,7 +39,7 @@ func (t boundTransport) passRequests(done <-chan struct{}) {
 	for {
 		select {
 		case rpc := <-t.NetworkTransport.Consumer():
-			if err := t.n.leaderWrites.awaitBefore(rpc); err != nil {
+			if err := t.n.screen(rpc); err != nil {
 				rpc.Respond(nil, err)
 				continue
 			}
@@ -66,6 +66,17 @@ func (t boundTransport) passRequests(done <-chan struct{}) {
 			return
 		}
 	}
+}
+
+// screen returns an error for a request of another node that Raft must not see.
+func (n *Node) screen(rpc raft.RPC) error {
+	if err := n.leaderWrites.awaitBefore(rpc); err != nil {
+		return err
+	}
+	if a, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+		return n.protectCommitted(a)
+	}
+	return n.checkVoteRequest(rpc.Command)
 }
 
 // hold keeps a request with entries back for a moment, so that another node has what is committed before this one, which is far behind, and can lead
@@ -157,6 +168,7 @@ func (t boundTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r
 	accepted := err == nil && res.Success
 	t.n.announcements.sent(id, to, req, accepted)
 	if accepted {
+		t.n.noteAcknowledged(id, req)
 		t.n.retention.appended(id, req)
 		t.n.heartbeats.hurry(id)
 	}
@@ -165,12 +177,18 @@ func (t boundTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r
 
 // RequestVote asks for a vote.
 func (t boundTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, req *raft.RequestVoteRequest, res *raft.RequestVoteResponse) error {
+	if err := t.n.mayAskForVote(id, logMark{req.LastLogTerm, req.LastLogIndex}); err != nil {
+		return err
+	}
 	return t.NetworkTransport.RequestVote(id, bindAddress(id, to), req, res)
 }
 
 // RequestPreVote asks whether a vote would be given, if this node wants to lead.
 func (t boundTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, req *raft.RequestPreVoteRequest, res *raft.RequestPreVoteResponse) error {
 	if err := t.n.letsOthersLead(); err != nil {
+		return err
+	}
+	if err := t.n.mayAskForVote(id, logMark{req.LastLogTerm, req.LastLogIndex}); err != nil {
 		return err
 	}
 	return t.NetworkTransport.RequestPreVote(id, bindAddress(id, to), req, res)

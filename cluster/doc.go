@@ -21,6 +21,9 @@
 // and they tell each other what they know, who leads, and what their clocks say. So a node that moved is found, and finds its leader,
 // while Raft's configuration has its old address.
 //
+// Disks that go back in time: the greetings also say which committed entry each member has held. A node whose log ends before that does not vote
+// (reverted.go). A node that finds a committed entry contradicted by the leader ends with ErrDiverged (diverged.go, ADR 0161).
+//
 // Snapshots: a new node, or a member that the log no longer reaches, pulls the state as key ranges from any voter, and continues with any other
 // (ranges.go, pull.go, ADR 0144). One goroutine pulls; on the source, one measures the state. With 0.2.0, a snapshot is one stream (fetch.go, snapshot.go).
 //
@@ -33,7 +36,7 @@
 // proposal that Raft holds when it is shut down may leave one behind that waits for Raft's word.
 // On the leader, one more writes each batch of entries while the followers write it (leaderwrite.go).
 //
-// Disk: <data>/addresses.json is the book of addresses, which may be lost. <data>/raft holds the log, term and vote (see raftlog), a
+// Disk: <data>/addresses.json is the book of addresses and of those entries, which may be lost. <data>/raft holds the log, term and vote (see raftlog), a
 // pushed snapshot while it arrives (incoming), the progress of a pulled one (transfer.json), and install.json while either replaces the state.
 // The Machine keeps its own state,
 // which is Raft's snapshot.

@@ -185,6 +185,9 @@ func (n *Node) install(index, term uint64, r io.Reader) error {
 	restored := n.restore(index, r)
 	switch now := n.cfg.Machine.Position(); {
 	case now.Index == index && now.Term == term && restored == nil:
+	case errors.Is(restored, ErrDiverged):
+		n.fatal(restored)
+		return restored
 	case now.Index == pos.Index && now.Term == pos.Term && restored != nil:
 		return fmt.Errorf("restore a snapshot: %w", restored)
 	default:
@@ -198,7 +201,7 @@ func (n *Node) install(index, term uint64, r io.Reader) error {
 		n.fatal(ErrStartAgain)
 		return ErrStartAgain
 	}
-	n.applied.set(index)
+	n.noteMachine()
 	return nil
 }
 

@@ -29,6 +29,7 @@ type greeting struct {
 	Clock   int64                        `json:"clock_ms"` // Unix time
 	Offsite offsiteGreeting              `json:"offsite,omitzero"`
 	Keep    uint64                       `json:"keep,omitempty"` // see keepForTransfers
+	LogEnd  logMark                      `json:"log_end,omitzero"`
 }
 
 // Contact is how a member was reached over the port of the cluster when it was last tried.
@@ -50,6 +51,9 @@ type meetings struct {
 	contacts map[ServerID]Contact // guarded by mu
 	leader   ServerID             // as the others say; only while Raft tells none; guarded by mu
 	starts   map[ServerID]uint64  // the start count in each member's latest greeting; guarded by mu
+
+	greetings map[ServerID]greeted // guarded by mu
+	reverted  bool                 // as last logged; guarded by mu
 }
 
 // greetedBy begins a round when a member has restarted, so that it is not reported as unreachable until the next one.
@@ -96,8 +100,9 @@ func (n *Node) NamedAddresses(id ServerID) []string {
 }
 
 func (n *Node) greeting() greeting {
+	n.book.update(n.cfg.ID, serverAddresses{Held: n.appliedMark()}, false)
 	g := greeting{Servers: n.book.told(), Leader: n.heardLeader(), Term: n.raft.CurrentTerm(), Clock: time.Now().UnixMilli(),
-		Offsite: n.offsiteGreeting(), Keep: n.keepForTransfers()}
+		Offsite: n.offsiteGreeting(), Keep: n.keepForTransfers(), LogEnd: n.logEnd()}
 	own := g.Servers[n.cfg.ID]
 	own.Said, own.Start = n.cfg.Advertise, n.cfg.Start
 	g.Servers[n.cfg.ID] = own
@@ -126,10 +131,14 @@ func (n *Node) hearGreeting(from ServerID, raw []byte) (g greeting, err error) {
 		if id == n.cfg.ID {
 			w.Said = "" // where this node is it knows itself; what an administrator says of it, it passes on
 		}
+		if w.Held.Term > g.Term {
+			w.Held = logMark{} // it may be from a damaged file, and would never be reached
+		}
 		if n.book.update(id, w, id == from) {
 			n.cfg.Logger.Info("a node's address has changed", "pkg", "cluster", "node", id, "addresses", n.book.ways(id))
 		}
 	}
+	n.noteGreeting(from, g.LogEnd)
 	return g, nil
 }
 

@@ -96,6 +96,9 @@ type Node struct {
 	views     views
 	pull      snapshotPull
 
+	committedAtStart uint64                  // see findCommitted
+	lastApplied      atomic.Pointer[logMark] // the Machine may be too busy to tell
+
 	announcements  *announcements
 	heartbeats     *heartbeats
 	leaderWrites   leaderWrites
@@ -119,7 +122,7 @@ type Node struct {
 // Open opens the log and starts taking part.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	setDefaults(&cfg)
-	n := &Node{cfg: cfg, applied: newWaiter(), admission: newAdmission(), callers: map[ServerID]*transport.Caller{}, leaderChange: make(chan struct{}), news: commitNewsBox{wake: make(chan struct{}, 1)}, meetings: meetings{now: make(chan struct{}, 1), starts: map[ServerID]uint64{}},
+	n := &Node{cfg: cfg, applied: newWaiter(), admission: newAdmission(), callers: map[ServerID]*transport.Caller{}, leaderChange: make(chan struct{}), news: commitNewsBox{wake: make(chan struct{}, 1)}, meetings: meetings{now: make(chan struct{}, 1), starts: map[ServerID]uint64{}, greetings: map[ServerID]greeted{}},
 		handlers: map[string]func(context.Context, ServerID, []byte) ([]byte, error){}, streams: map[string]func(context.Context, ServerID, net.Conn){}, follows: map[ServerID]followed{}}
 	n.offsite.bandwidth, n.offsite.contacts = newBandwidth(), map[ServerID]Contact{}
 	n.own.max, n.own.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
@@ -143,7 +146,8 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 		n.log.Close()
 		return nil, err
 	}
-	n.applied.set(cfg.Machine.Position().Index)
+	n.committedAtStart = n.findCommitted()
+	n.noteMachine()
 	if cfg.Before != nil {
 		if err := cfg.Before(n); err != nil {
 			n.log.Close()

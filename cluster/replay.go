@@ -36,6 +36,6 @@ func (n *Node) ApplyCommitted(index uint64) error {
 			batch = nil
 		}
 	}
-	n.applied.set(n.cfg.Machine.Position().Index)
+	n.noteMachine()
 	return nil
 }

@@ -25,8 +25,20 @@ func (f fsm) ApplyBatch(logs []*raft.Log) []any {
 		f.n.fatal(fmt.Errorf("apply entries %d to %d: %w", entries[0].Index, entries[len(entries)-1].Index, err))
 		select {} // the process ends; nothing may be applied after this
 	}
-	f.n.applied.set(entries[len(entries)-1].Index)
+	last := entries[len(entries)-1]
+	f.n.noteApplied(logMark{last.Term, last.Index})
 	return make([]any, len(logs))
+}
+
+func (n *Node) noteApplied(last logMark) {
+	n.lastApplied.Store(&last)
+	n.applied.set(last.Index)
+}
+
+// noteMachine is noteApplied for the Machine's position.
+func (n *Node) noteMachine() {
+	at := n.cfg.Machine.Position()
+	n.noteApplied(logMark{at.Term, at.Index})
 }
 
 func entryOf(l *raft.Log) Entry {

@@ -64,4 +64,7 @@ const (
 	FormatCompliance = 9
 	// FormatWebhooks added webhooks for mail events.
 	FormatWebhooks = 9
+	// FormatWorkLimits bounds the folders and ACL entries that the removal of an account takes along,
+	// and adds the steps that remove the others first.
+	FormatWorkLimits = 10
 )

@@ -14,7 +14,7 @@ import (
 
 func adminCommand() *cobra.Command {
 	c := &cobra.Command{Use: "admin", Short: "Debug a node: log level, profiles, state hashes"}
-	c.AddCommand(stateHashCommand(), logLevelCommand(), profileCommand(), spentCommand())
+	c.AddCommand(stateHashCommand(), compareReplicasCommand(), logLevelCommand(), profileCommand(), spentCommand())
 	return c
 }
 

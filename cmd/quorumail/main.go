@@ -64,7 +64,7 @@ func rootCommand() *cobra.Command {
 	addGroup(root, "Access control", roleCommand(), oidcCommand(), tokenCommand(), whoamiCommand(), restrictionCommand(), approvalCommand(), auditCommand(), archiveCommand(), openAPICommand())
 	addGroup(root, "Monitoring", statusCommand(), doctorCommand(), drillCommand(), verifyCommand(), spaceCommand(), tierCommand(), alertCommand(), checkCommand(), adminCommand(), benchCommand())
 	addGroup(root, "Cluster", setCommand(), applyCommand(), exportConfigCommand(), nodeCommand(), clusterCommand(), drainCommand(), undrainCommand(), upgradeCommand())
-	addGroup(root, "Backup and recovery", backupCommand(), restoreCommand(), undeleteCommand(), recallCommand(), recoverCommand(), promoteCommand(), mergeCommand())
+	addGroup(root, "Backup and recovery", backupCommand(), restoreCommand(), undeleteCommand(), recallCommand(), recoverCommand(), skipCommand(), promoteCommand(), mergeCommand())
 	root.AddCommand(manualCommand())
 	wrapFlagHelp(root)
 	addAliases(root)

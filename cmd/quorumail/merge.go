@@ -18,6 +18,9 @@ replica never received. Run this command on the promoted node, while the old
 nodes are running and can be reached. If they cannot, copy their data
 directories to this machine and name the copies.
 
+It also rescues the mail of a node that has stopped because the other nodes have
+lost changes. Name a copy of that node's data directory.
+
 The command can be interrupted and repeated. It adds no message twice, and does
 not bring back mail that users have deleted here.
 

@@ -135,6 +135,7 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 	s.printTransfers(cmd)
 	if h := s.Health; h != nil {
 		say(cmd, "last backup: %s; last verified: %s", backupAge(h.Backups.Last, h.At), backupAge(h.Backups.Verified, h.At))
+		printComparisonStatus(cmd, h.Facts)
 		printDrillStatus(cmd, h.Drills, h.At)
 		printRoleStatus(cmd, *h)
 		printDiskForecasts(cmd, h.Nodes)

@@ -69,7 +69,7 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, caller Caller, m
 		deadline = time.Time{}
 	}
 	_ = x.control.SetWriteDeadline(deadline) // a connection that is gone shows when the answer is written
-	res, err := s.perform(WithCaller(r.Context(), caller), rt, newCall(caller, m, req), req, x)
+	res, err := s.perform(WithCaller(store.Essential(r.Context()), caller), rt, newCall(caller, m, req), req, x)
 	if rt.long {
 		_ = x.control.SetWriteDeadline(time.Now().Add(s.writeTimeout))
 	}

@@ -31,6 +31,7 @@ type Status struct {
 	CertificateUntil time.Time `json:"certificate_until,omitzero"` // when the one that mail clients see runs out
 	HasHealth        bool      `json:"has_health,omitempty"`       // the node's program answers the method "health"
 	Drained          bool      `json:"drained,omitempty"`          // it is not ready only because it was told so
+	DiskLow          bool      `json:"disk_low,omitempty"`         // it is not ready only because its disk is low, and serves readers
 
 	Role string `json:"role,omitempty"` // as in Member; a front end has none
 	// RecoveryPointSeconds is as in Member, if this node is a replica.

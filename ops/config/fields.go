@@ -89,7 +89,7 @@ var fields = []field{
 	{"raft.snapshot_entries", "Number of log entries after which the node takes a snapshot and truncates its log. Four times as many entries are retained for nodes that were offline. Both numbers shrink when entries are large, to keep the log below about 1 GiB.",
 		int64(65_536), false, number(func(c *Config) *int { return &c.Raft.SnapshotEntries }, 16, 16_777_216)},
 
-	{"limits.min_free_disk", "Minimum free space on the disk of data_dir, and on that of body_dir. Below it, the node stops accepting mail but still serves existing mail.",
+	{"limits.min_free_disk", "Minimum free space on the disk of data_dir, and on that of body_dir. Below it, the node refuses mail and other changes that need space. Reading, logging in and deleting keep working.",
 		"1GiB", false, size(func(c *Config) *int64 { return &c.Limits.MinFreeDiskBytes }, 16<<20, 1<<50)},
 	{"limits.backup_dirs", "Comma-separated directories within which an administrator may choose the backup target in the admin UI, or \"none\". Empty means " + defaultBackupDirs + ". \"quorumail backup target\" accepts any directory.",
 		"", false, text(func(c *Config) *string { return &c.Limits.BackupDirs }, absolutePaths)},

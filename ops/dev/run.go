@@ -228,7 +228,7 @@ func Restart(ctx context.Context, dir, name, bin string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := l.waitFor(ctx, name, "serve", func(s admin.Status) bool { return s.Ready || s.Drained }); err != nil {
+	if err := l.waitFor(ctx, name, "serve", func(s admin.Status) bool { return s.Ready || s.Drained || s.DiskLow }); err != nil {
 		return err
 	}
 	return json.NewEncoder(out).Encode(struct {

@@ -198,7 +198,7 @@ func (d *Directory) RemoveAccount(ctx context.Context, address string) error {
 	return nil
 }
 
-// removeWhole removes an account in one command, or in parts if it has too much mail for one.
+// removeWhole removes an account in one command, or in parts if it is too large for one.
 func (d *Directory) removeWhole(ctx context.Context, a *storepb.Account) error {
 	return replica.RemoveWhole(ctx, d.cfg.Store.Propose, func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: a.GetId()}}
@@ -207,18 +207,30 @@ func (d *Directory) removeWhole(ctx context.Context, a *storepb.Account) error {
 		if err := d.SetAccount(ctx, a.GetAddress(), AccountChange{Suspended: &suspended}); err != nil {
 			return err
 		}
-		return d.emptyAccount(ctx, store.AccountID(a.GetId()))
+		return d.shrinkAccount(ctx, store.AccountID(a.GetId()))
 	})
 }
 
-// emptyAccount expunges the mail of all mailboxes.
-func (d *Directory) emptyAccount(ctx context.Context, id store.AccountID) error {
+// shrinkAccount deletes the folders of an account, or expunges its mail if that is what makes it too large.
+func (d *Directory) shrinkAccount(ctx context.Context, id store.AccountID) error {
 	var boxes []*storepb.Mailbox
+	var cluster *storepb.ClusterRecord
 	if err := d.local(func(v *state.View) (err error) {
-		boxes, err = v.Mailboxes(id)
+		if cluster, err = v.Cluster(); err == nil {
+			boxes, err = v.Mailboxes(id)
+		}
 		return err
 	}); err != nil {
 		return err
+	}
+	messages := 0
+	for _, mb := range boxes {
+		messages += int(mb.Messages)
+	}
+	if cluster.Version >= store.FormatWorkLimits && (len(boxes) > state.MaxRemovedMailboxes || messages <= state.MaxMessages) {
+		if deleted, err := d.deleteFolders(ctx, id); err != nil || deleted {
+			return err
+		}
 	}
 	read := func(f func(replica.MailboxReader) error) error {
 		return d.local(func(v *state.View) error { return f(v) })
@@ -229,6 +241,18 @@ func (d *Directory) emptyAccount(ctx context.Context, id store.AccountID) error 
 		}
 	}
 	return nil
+}
+
+// deleteFolders takes the steps of a removal until one deletes nothing, and reports whether any did.
+func (d *Directory) deleteFolders(ctx context.Context, id store.AccountID) (deleted bool, err error) {
+	for ; ; deleted = true {
+		res, err := d.cfg.Store.Propose(ctx, func(c *storepb.Command) {
+			c.Op = &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: uint64(id), Step: true}}
+		})
+		if err != nil || res.Count == 0 {
+			return deleted, err
+		}
+	}
 }
 
 // find reads an account by its address.

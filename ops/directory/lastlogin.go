@@ -77,7 +77,7 @@ func (d *Directory) saveLogins(ctx context.Context) error {
 	}
 	changes, handled, err := d.planLogins(noted)
 	if err == nil {
-		err = record.CommitWithin(ctx, saveLoginsWait, d.cfg.Store, changes...)
+		err = record.CommitWithin(store.Essential(ctx), saveLoginsWait, d.cfg.Store, changes...)
 	}
 	if err != nil {
 		return err

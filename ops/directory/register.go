@@ -67,7 +67,7 @@ func (d *Directory) registerAccounts(s *admin.Server) {
 	admin.Handle(s, "account.unlock", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
 		return done(d.Unlock(ctx, r.Address))
 	})
-	admin.Handle(s, "account.remove", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
+	admin.HandleLong(s, "account.remove", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
 		return done(d.RemoveAccount(ctx, r.Address))
 	})
 	admin.Handle(s, "account.show", func(ctx context.Context, r admin.AccountRequest) (admin.Account, error) {

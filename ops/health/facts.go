@@ -18,6 +18,8 @@ type Facts struct {
 	Limits   Limits      `json:"-"`
 	Partial  bool        `json:"-"` // the state could not be read to its end
 
+	Comparison Comparison `json:"comparison,omitzero"`
+
 	// SingleCopy counts the messages whose body is on only one reachable node of a cluster with a witness.
 	SingleCopy int `json:"single_copy_messages,omitempty"`
 }

@@ -35,7 +35,7 @@ func Judge(f Facts) Report {
 	if r, removed := f.removedReport(); removed {
 		return r
 	}
-	found := slices.Concat(f.majorityLost(), f.nodeFindings(), f.singleCopies(), f.brokenLinks(), f.unfinishedUpgrade(), f.versionSkew(), f.queueFindings(), f.restoredMail(), f.firstSteps(), f.dnsFindings(),
+	found := slices.Concat(f.majorityLost(), f.nodeFindings(), f.singleCopies(), f.comparisonFindings(), f.brokenLinks(), f.unfinishedUpgrade(), f.versionSkew(), f.queueFindings(), f.restoredMail(), f.firstSteps(), f.dnsFindings(),
 		f.redundancy(), f.backupState(), f.drillFindings(), f.lastSteps())
 	found = slices.DeleteFunc(merge(found), f.Limits.ignores)
 	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(a.Severity.rank(), b.Severity.rank()) })

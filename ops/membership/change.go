@@ -221,6 +221,9 @@ func (m *Manager) removeVoter(ctx context.Context, s snapshot, id cluster.Server
 		m.setWait(id, err.Error())
 		return false, fmt.Errorf("%s has not been removed yet: %w", s.name(id), err)
 	}
+	if !slices.Contains(m.wanted(), id) { // the scans may have taken long
+		return false, nil
+	}
 	return true, m.beginChange(ctx, rest)
 }
 
@@ -228,6 +231,8 @@ func (m *Manager) removeVoter(ctx context.Context, s snapshot, id cluster.Server
 type Progress struct {
 	Done    bool   `json:"done"`
 	Waiting string `json:"waiting,omitempty"` // why it is not done
+	// Checking is set while nothing is known to be in the way. The leader's scans may take long.
+	Checking bool `json:"checking,omitempty"`
 }
 
 // removeAsLeader notes, on the leader, that a server shall be removed, and tells how far that is.
@@ -260,7 +265,7 @@ func (m *Manager) removeAsLeader(id cluster.ServerID) (Progress, error) {
 	m.mu.Unlock()
 	m.again()
 	if why == "" {
-		why = i18n.Stored("node.removal-pending", "the leader is checking whether the node can be removed")
+		return Progress{Checking: true, Waiting: i18n.Stored("node.removal-pending", "the leader is checking whether the node can be removed")}, nil
 	}
 	return Progress{Waiting: why}, nil
 }

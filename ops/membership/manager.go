@@ -59,12 +59,17 @@ type Config struct {
 	// RaiseAfter is how long every member must have been able to read a later version of commands before it comes into force, which
 	// cannot be taken back. Nil, or 0: that is left to an administrator.
 	RaiseAfter func() time.Duration
+	// AgreedSince reports whether all voters were found to have the same state since a time, and
+	// has them compared if not. A version comes into force only then. Nil: without that.
+	AgreedSince func(context.Context, time.Time) (bool, error)
 }
 
 // Manager is this node's part in changes of the membership. Where the node does not lead, it only passes requests on.
 type Manager struct {
 	cfg  Config
 	wake chan struct{}
+	// stepTimer ends the current step. Only Run's goroutine uses it.
+	stepTimer *time.Timer
 
 	mu      sync.Mutex
 	asked   map[cluster.ServerID]time.Time // who shall be removed, and when somebody last asked for it; guarded by mu
@@ -91,7 +96,7 @@ func New(cfg Config) *Manager {
 		waits: map[cluster.ServerID]string{}, began: map[uint64]time.Time{}}
 }
 
-// stepTimeout bounds one step of the leader: scans read whole indexes.
+// stepTimeout bounds one step of the leader, without the time of its scans.
 const stepTimeout = time.Minute
 
 // Run does the leader's part while this node leads, until ctx ends.
@@ -121,8 +126,10 @@ func (m *Manager) leaderStep(ctx context.Context) error {
 		m.forgetLeadership()
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	m.stepTimer = time.AfterFunc(stepTimeout, cancel)
+	defer m.stepTimer.Stop()
 	if err := m.readBehindBarrier(ctx); err != nil {
 		return err
 	}
@@ -269,9 +276,15 @@ func (m *Manager) raiseVersion(ctx context.Context, s snapshot) (bool, error) {
 		m.capable, m.since = can, time.Now()
 	}
 	wait := after == 0 || time.Since(m.since) < after
+	due := m.since.Add(after)
 	m.mu.Unlock()
 	if len(s.config.Servers) == 0 || can <= s.record.Version || wait {
 		return false, nil
+	}
+	if m.cfg.AgreedSince != nil {
+		if agreed, err := m.cfg.AgreedSince(ctx, due); err != nil || !agreed {
+			return false, err
+		}
 	}
 	err := m.cfg.State.Propose(ctx, func(c *storepb.Command) {
 		c.Op = &storepb.Command_RaiseVersion{RaiseVersion: &storepb.RaiseVersion{Version: can}}

@@ -10,11 +10,16 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 )
 
-// scanTimeout bounds one server's scan of its own index.
-const scanTimeout = 30 * time.Second
+// A scan has no time limit, because it takes longer the larger the store is. It ends when its server
+// has not answered another call for scanSilence, or this node has lost the leadership.
+const (
+	scanSilence = 30 * time.Second
+	scanPing    = 2 * time.Second
+)
 
 // Scans that found something missing are repeated at growing distances: each reads whole indexes.
 const (
@@ -62,29 +67,25 @@ type scanned struct {
 }
 
 func (m *Manager) scanBodies(ctx context.Context, s snapshot, target, must []cluster.ServerID) error {
-	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if m.stepTimer != nil && m.stepTimer.Stop() {
+		defer m.stepTimer.Reset(stepTimeout)
+	}
 	var others []cluster.ServerID // may hold what the target lacks
 	for _, x := range s.config.Servers {
 		if !slices.Contains(target, x.ID) && s.role(x.ID) != store.RoleReplica {
 			others = append(others, x.ID)
 		}
 	}
-	found, more := m.askForScans(ctx, target), m.askForScans(ctx, others)
-	var of []scanned
-	for range target {
-		of = append(of, <-found)
-	}
+	of := m.collectScans(ctx, target, func(so []scanned) error { return judgeScans(s, so, target, must, nil) })
 	err := judgeScans(s, of, target, must, nil)
 	// A witness does not name a body that it need not hold, as long as another node may have it.
 	stores := slices.DeleteFunc(slices.Clone(of), func(a scanned) bool { return s.role(a.id) != store.RoleStore })
 	if err == nil || len(nowhere(stores)) == 0 {
 		return err
 	}
-	var rest []scanned
-	for range others {
-		rest = append(rest, <-more)
-	}
+	rest := m.collectScans(ctx, others, nil)
 	gone := nowhere(slices.Concat(of, rest))
 	if len(gone) == 0 {
 		var leaving cluster.ServerID
@@ -99,16 +100,67 @@ func (m *Manager) scanBodies(ctx context.Context, s snapshot, target, must []clu
 	return judgeScans(s, of, target, must, gone)
 }
 
+var errScanning = errors.New("its scan has not ended")
+
+// collectScans returns a scan for each server. It does not wait for the rest if judge finds most
+// servers silent, because new bodies may be waiting for the change to end. Nor does it if judge is
+// content without a scan that takes much longer than the others, because that disk may hang.
+func (m *Manager) collectScans(ctx context.Context, servers []cluster.ServerID, judge func([]scanned) error) []scanned {
+	of := make([]scanned, len(servers))
+	for i, id := range servers {
+		of[i] = scanned{id: id, err: errScanning}
+	}
+	began, answers, failed := time.Now(), m.askForScans(ctx, servers), 0
+	var patience <-chan time.Time
+	for range servers {
+		select {
+		case <-patience:
+			return of
+		case a := <-answers:
+			of[slices.Index(servers, a.id)] = a
+			if a.err != nil {
+				failed++
+			}
+		}
+		switch {
+		case judge == nil:
+		case len(servers)-failed <= len(servers)/2:
+			return of
+		case judge(of) == nil:
+			patience = time.After(max(scanSilence, time.Since(began)))
+		}
+	}
+	return of
+}
+
 func (m *Manager) askForScans(ctx context.Context, servers []cluster.ServerID) <-chan scanned {
 	answers := make(chan scanned, len(servers))
 	for _, id := range servers {
 		go func() {
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			go m.watchScan(ctx, cancel, id) // ends with ctx
 			a := scanned{id: id}
 			a.total, a.ids, a.err = m.cfg.Bodies.MissingAt(ctx, store.ServerID(id))
 			answers <- a
 		}()
 	}
 	return answers
+}
+
+// watchScan calls giveUp if nobody can expect the answer of a server any longer.
+func (m *Manager) watchScan(ctx context.Context, giveUp func(), id cluster.ServerID) {
+	defer giveUp()
+	for heard := time.Now(); task.Sleep(ctx, scanPing) && m.cfg.Cluster.IsLeader() && time.Since(heard) < scanSilence; {
+		if m.isForced(id) {
+			continue // an answer does not show that its disk works
+		}
+		ping, cancel := context.WithDeadline(ctx, heard.Add(scanSilence))
+		if _, err := m.cfg.Calls.Call(ping, id, methodWaits, nil); err == nil {
+			heard = time.Now()
+		}
+		cancel()
+	}
 }
 
 // onlyOnLeaving lists the bodies that, of the store nodes, only an unreachable voter that is to

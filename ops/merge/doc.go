@@ -13,6 +13,9 @@
 // be interrupted and repeated, and does not bring back a merged message that the user has deleted.
 // The old nodes' data is only read.
 //
+// A node that has diverged from its cluster is merged in the same way. FindFork stands in for the
+// record of the promotion.
+//
 // # Records
 //
 //	promotion         site     id of the replica in the old cluster → Promotion

@@ -16,6 +16,7 @@ import (
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/state"
 )
 
 // contactTime is how long a merge waits for old nodes that do not answer or have not stopped yet.
@@ -27,6 +28,9 @@ type Node struct {
 	Where string // its address or data directory
 	Source
 	io.Closer
+	// Fork is set for a node that has diverged from this cluster, instead of being a node of an old
+	// site. It is FindFork with that node's state.
+	Fork func(cluster *state.View) (Promotion, error)
 }
 
 // Config is what a Service needs. All fields are required.
@@ -64,6 +68,9 @@ func (s *Service) Merge(ctx context.Context, r admin.MergeRequest) (admin.MergeR
 	if err != nil {
 		return admin.MergeReport{}, err
 	}
+	if len(known) == 0 && len(r.Directories) == 0 {
+		return admin.MergeReport{}, errNoOldSite
+	}
 	nodes, err := s.open(ctx, r.Directories)
 	defer func() {
 		for _, n := range nodes {
@@ -76,7 +83,15 @@ func (s *Service) Merge(ctx context.Context, r admin.MergeRequest) (admin.MergeR
 		return admin.MergeReport{}, err
 	}
 	m := newMerger(s.cfg.Store)
-	if err := m.choose(known, describeAll(ctx, nodes)); err != nil {
+	switch all := describeAll(ctx, nodes); {
+	case slices.ContainsFunc(nodes, func(n Node) bool { return n.Fork != nil }):
+		err = m.chooseDiverged(all)
+	case len(known) == 0:
+		err = errNoOldSite
+	default:
+		err = m.choose(known, all)
+	}
+	if err != nil {
 		return admin.MergeReport{}, err
 	}
 	if err := m.run(ctx); err != nil {
@@ -92,12 +107,10 @@ func (s *Service) promotions(ctx context.Context) ([]record.Row[Promotion], erro
 		return nil, err
 	}
 	defer v.Close()
-	rows, err := promotions.List(v, record.Site, "")
-	if err == nil && len(rows) == 0 {
-		err = store.Errorf(store.ErrConflict, `this cluster has no old site: it was not created by "quorumail promote"`)
-	}
-	return rows, err
+	return promotions.List(v, record.Site, "")
 }
+
+var errNoOldSite = store.Errorf(store.ErrConflict, `this cluster has no old site: it was not created by "quorumail promote"`)
 
 // open returns the nodes in the directories, or else the old nodes on the network.
 func (s *Service) open(ctx context.Context, directories []string) (nodes []Node, err error) {
@@ -167,6 +180,26 @@ func (m *merger) choose(known []record.Row[Promotion], nodes []described) error 
 	}
 	slices.SortStableFunc(m.sources, func(a, b described) int { return b.about.Last.compare(a.about.Last) })
 	m.report.Newest, m.report.Complete = m.sources[0].Name, hasQuorum(m.sources)
+	return nil
+}
+
+// chooseDiverged is choose for a node that has diverged. Its log is all there is of its history.
+func (m *merger) chooseDiverged(nodes []described) (err error) {
+	if len(nodes) > 1 {
+		return store.Errorf(store.ErrInvalid, "merge the data directories of diverged nodes one at a time")
+	}
+	n := nodes[0]
+	v := m.store.View()
+	defer v.Close()
+	if err = n.err; err == nil {
+		m.promotion, err = n.Fork(v)
+	}
+	if err != nil {
+		return store.Errorf(store.ErrInvalid, "cannot merge from %s: %v", n.Where, err)
+	}
+	m.promotion.Replica, m.sources = n.about.ID, nodes
+	m.report.Nodes = []admin.MergeNode{{Name: n.Name, Location: n.Where, Term: n.about.Last.Term, Index: n.about.Last.Index, Read: true, Problem: n.about.LogDamage}}
+	m.report.Newest, m.report.Complete = n.Name, n.about.LogDamage == ""
 	return nil
 }
 

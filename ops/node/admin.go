@@ -80,6 +80,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	n.mailflow.SpamSetup.Register(s)
 	n.joins.Register(s)
 	n.stateCheck.Register(s)
+	n.comparer.Register(s)
 	n.verifier.Register(s)
 	n.maintenance.Register(s)
 	n.roster.Register(s)

@@ -46,6 +46,9 @@ func (n *node) openCluster(ctx context.Context, creds identity.Credentials, j *j
 			return err
 		}
 	}
+	if err := n.rebuildState(ctx, port); err != nil {
+		return err
+	}
 	log, peers := &adapt.Log{}, adapt.NewPeers(n.log)
 	if err := n.openReplica(log, peers); err != nil {
 		return err
@@ -118,6 +121,7 @@ func (n *node) attachCluster(c *cluster.Node, creds identity.Credentials) {
 	c.Handle(seal.Method, n.secretsKey.Answer)
 	n.status = &status.Reporter{Node: n.cfg, Version: n.version, Cluster: c}
 	n.status.ServeSurveys()
+	n.openComparer()
 	n.openMembership()
 	n.openMaintenance()
 	n.stateCheck = statecheck.New(n.machine, c)
@@ -131,7 +135,8 @@ func (n *node) attachCluster(c *cluster.Node, creds identity.Credentials) {
 func (n *node) openMembership() {
 	c, st := n.cluster, roster.Store{Replica: n.replica}
 	n.manager = membership.New(membership.Config{Self: n.id.ID, Cluster: c, State: st, Bodies: n.replica, Calls: c, Logger: n.log,
-		RaiseAfter: func() time.Duration { return config.ClusterFinishUpgradeAfter.From(n.directory.Lookup) }})
+		AgreedSince: n.comparer.AgreedSince,
+		RaiseAfter:  func() time.Duration { return config.ClusterFinishUpgradeAfter.From(n.directory.Lookup) }})
 	n.manager.Register()
 	n.talker = membership.NewTalker(tuned(n.platform, membership.TalkConfig{Self: n.id.ID, Name: n.cfg.Name, Listen: n.cfg.Cluster.GossipListen,
 		Advertise: n.cfg.Cluster.GossipAdvertise, Members: c, Keys: st, Calls: c, Logger: n.log, Health: n.roster.Health,
@@ -154,7 +159,7 @@ func (n *node) openMaintenance() {
 		WaitAuthority: n.keys.WaitAuthority, SecretsKey: n.keys.Sealer.FileContent, InviteFrontEnd: n.gateway.Invite,
 		VotersDown: n.roster.VotersDown, Limiter: n.joinLimiter, Now: n.roster.Now, Logger: n.log}
 	n.maintenance = maintenance.New(maintenance.Config{Self: string(n.id.ID), Store: n.replica, Cluster: n.cluster, Membership: n.manager,
-		Gossip: n.talker.Member, InviteAs: n.joins.InviteWithHash, Logger: n.log})
+		Gossip: n.talker.Member, InviteAs: n.joins.InviteWithHash, RequireAgreement: n.comparer.RequireAgreement, Logger: n.log})
 	n.joins.Maintenance = n.maintenance
 	n.duty = &maintenance.Duty{Service: n.maintenance, Program: n.version, Ready: n.ready.Check, Quorum: n.ready.ServesReaders,
 		Role: n.role, Copying: n.copyingFirst,

@@ -31,6 +31,10 @@
 //	recovering.json   while a recovery or a promotion is under way (package offline)
 //	promoted.json     after a promotion: its report
 //	superseded.json   another member was recovered, so this node serves no mail (succession.go)
+//	diverged.json     the cluster has lost changes that this node has, so it does not start (package offline)
+//	rebuild.json      the state differs from the majority's, and is replaced at the start (package statecheck)
+//	state-differed-N/ a copy of that state
+//	skipped/          commands that Apply skips (package offline)
 //	node.crt node.key ca.pem
 //	                  the certificate for connections to other nodes, its key, and the cluster's CA
 //	node.next         while those three are being replaced: all the new ones
@@ -64,7 +68,7 @@
 //
 //  1. the data directory, a promotion that has begun (promote.go), and the identity;
 //  2. the message bodies, then the state, which refers to them;
-//  3. the port for other nodes and, when joining, a copy of the state from another node;
+//  3. the port for other nodes and, when joining or rebuilding, a copy of the state from another node;
 //  4. the replica and the directory;
 //  5. the Raft log, from which inline bodies lost in a crash are restored, and the membership;
 //  6. the background jobs, including gossip, and the admin, metrics, HTTP and DNS listeners;

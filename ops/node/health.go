@@ -25,7 +25,7 @@ import (
 func (n *node) openHealth() {
 	id, lookup := string(n.id.ID), n.directory.Lookup
 	n.surveyor = survey.New(survey.Config{ID: id, Name: n.cfg.Name, Store: n.replica, Lookup: lookup, Members: n.roster.Survey, Call: n.cluster.Call,
-		Examine: n.status.Examine, CheckDNS: n.planner.Check, Drills: n.drills.Drills, SpamGap: n.spamGap(), SingleCopy: n.status.SingleCopy,
+		Examine: n.status.Examine, CheckDNS: n.planner.Check, Drills: n.drills.Drills, Comparison: n.comparer.Comparison, SpamGap: n.spamGap(), SingleCopy: n.status.SingleCopy,
 		CheckBackups: n.backups.Refresh, Alerts: func() bool { return n.alerter.Heard() }, Now: n.roster.Now})
 	n.site.ServeDNSPlans()
 	n.backups.ReportTo(n.surveyor)
@@ -67,6 +67,7 @@ func (n *node) findings() []health.Finding {
 		n.verifier.Findings(),
 		n.tier.Findings(),
 		n.pickupFindings(),
+		n.comparisonFindings(),
 	)
 	if n.role != store.RoleStore {
 		return found

@@ -108,12 +108,15 @@ func (h *host) fatal(err error) {
 	if port := h.port.Load(); port != nil {
 		port.Close()
 	}
+	if errors.Is(err, cluster.ErrDiverged) {
+		err = errors.Join(err, offline.MarkDiverged(h.cfg.DataDir, err), offline.CheckNotDiverged(h.cfg.DataDir, h.cfg.Name))
+	}
 	h.log.Error("stopping after a fatal error", "pkg", "node", "err", err)
 	if h.platform.exit != nil {
 		h.platform.exit(err)
 	}
 	h.alertBeforeExit(err)
-	if errors.Is(err, cluster.ErrStartAgain) {
+	if errors.Is(err, cluster.ErrStartAgain) || errors.Is(err, errOutvoted) {
 		h.restart()
 	}
 	os.Exit(3)

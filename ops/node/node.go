@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
@@ -102,6 +103,8 @@ type node struct {
 	tierReader *tier.Reader
 	member     *succession.Member
 
+	wantsComparison atomic.Bool // after a rebuild or a skipped command
+
 	// Created by openReplica.
 	receipts    *verify.Receipts
 	replica     *replica.Replica
@@ -138,6 +141,7 @@ type node struct {
 	maintenance *maintenance.Service
 	duty        *maintenance.Duty
 	stateCheck  *statecheck.Checker
+	comparer    *statecheck.Comparer
 	verifier    *verify.Service
 	tier        *tier.Service
 	statistics  *statistics.History
@@ -187,6 +191,9 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 		return err
 	}
 	defer release()
+	if err := errors.Join(offline.CheckNotDiverged(cfg.DataDir, cfg.Name), space.MakeRoomToStart(cfg.DataDir, h.log)); err != nil {
+		return err
+	}
 	h.supervisor = supervisor.Start(ctx, h.log)
 	defer h.supervisor.Close()
 	defer func() { err = h.restartInNewRole(ctx, err) }()
@@ -247,6 +254,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	n.startSuccession(background, &parts)
 	parts.Start(background, "replica", n.replica.Run)
 	parts.Start(background, "disk space", n.space.Run)
+	parts.Start(background, "replica comparison", n.comparer.Run)
 	parts.Start(background, "receipts", n.runReceipts)
 	parts.Start(background, "search index", n.runTexts)
 	parts.Start(background, "membership", n.manager.Run)

@@ -75,5 +75,8 @@ func (n *node) oldNodes() (nodes []merge.Node) {
 
 func (n *node) openOldDirectory(ctx context.Context, dir string) (merge.Node, error) {
 	old, err := offline.OpenOldNode(ctx, n.cfg, dir, n.version, n.log)
-	return merge.Node{Name: dir, Where: dir, Source: old, Closer: old}, err
+	if err != nil {
+		return merge.Node{}, err
+	}
+	return merge.Node{Name: dir, Where: dir, Source: old, Closer: old, Fork: old.ForkWith(ctx)}, nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/quorumail/quorumail/ops/internal/erasure"
 	"github.com/quorumail/quorumail/ops/internal/legalhold"
 	"github.com/quorumail/quorumail/ops/retention"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 )
 
@@ -38,7 +39,7 @@ func (n *node) runRetention(ctx context.Context) error {
 		if err := holds.AddNewMembers(ctx); err != nil && ctx.Err() == nil {
 			n.log.Warn("failed to add new group members to a legal hold", "pkg", "node", "err", err)
 		}
-		return rules.Step(replica.Background(ctx))
+		return rules.Step(store.Essential(replica.Background(ctx)))
 	}, func(err error) {
 		n.log.Warn("failed to apply the retention rules", "pkg", "node", "err", err)
 	})

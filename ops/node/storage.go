@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/adapt"
 	"github.com/quorumail/quorumail/ops/node/internal/space"
+	"github.com/quorumail/quorumail/ops/node/offline"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/durable"
@@ -24,7 +25,8 @@ import (
 // openStorage opens the message bodies and then the state, which refers to them. If cache is nil,
 // each has its own.
 func (n *node) openStorage(cache *kv.Cache) (err error) {
-	if err := space.MakeRoomToStart(n.cfg.DataDir); err != nil {
+	skip, err := offline.Skipper(n.cfg.DataDir, n.log, func() { n.wantsComparison.Store(true) })
+	if err != nil {
 		return err
 	}
 	n.bodyDisk = identity.BodyDisk(n.cfg.DataDir)
@@ -37,7 +39,7 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 		return err
 	}
 	n.machine, err = state.Open(state.Config{Dir: filepath.Join(n.cfg.DataDir, "state"), FS: n.platform.fs, Cache: cache, Blobs: n.blobs,
-		NoSpareLogs: n.footprint().noSpareStateLogs, Self: store.ServerID(n.id.ID), Logger: n.log, OnFatal: n.fatal})
+		NoSpareLogs: n.footprint().noSpareStateLogs, Self: store.ServerID(n.id.ID), Logger: n.log, OnFatal: n.fatal, Skip: skip, RefuseDiverged: true})
 	if err != nil {
 		return errors.Join(err, n.blobs.Close())
 	}
@@ -47,6 +49,9 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 }
 
 func (n *node) closeStorage() error {
+	if n.comparer != nil {
+		n.comparer.Close()
+	}
 	n.tierReader.Close()
 	return errors.Join(n.machine.Close(), n.blobs.Close())
 }
@@ -65,10 +70,12 @@ func (n *node) catchingUp() bool {
 	return err != nil || missing >= bulk || !n.ready.ServesReaders()
 }
 
+const searchDir = "search"
+
 // openTexts opens the search index. The node also works without one. Only a store node has an
 // index, so other roles delete the one that they may have had.
 func (n *node) openTexts(cache *kv.Cache) {
-	dir := filepath.Join(n.cfg.DataDir, "search")
+	dir := filepath.Join(n.cfg.DataDir, searchDir)
 	if n.role != store.RoleStore {
 		if err := os.RemoveAll(dir); err != nil {
 			n.log.Warn("failed to delete the search index", "pkg", "node", "err", err)

@@ -6,6 +6,7 @@ import (
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/internal/twofactor"
 	"github.com/quorumail/quorumail/protocol/web/access"
+	"github.com/quorumail/quorumail/store"
 )
 
 func (n *node) twoFactor() *twofactor.Service {
@@ -19,7 +20,7 @@ func (n *node) onAccessEvent(ctx context.Context, l access.Login, e access.Event
 }
 
 func (n *node) runTwoFactor(ctx context.Context) error {
-	task.OnLeader(ctx, twofactor.SweepInterval, n.roster.IsLeader, n.twoFactor().Sweep, func(err error) {
+	task.OnLeader(store.Essential(ctx), twofactor.SweepInterval, n.roster.IsLeader, n.twoFactor().Sweep, func(err error) {
 		n.log.Warn("failed to apply the two-factor requirements", "pkg", "node", "err", err)
 	})
 	return nil

@@ -35,7 +35,25 @@ const (
 	TruncatePastState Switch = "truncate-past-state" // the log is truncated beyond the state's position
 )
 
-// All are the names that QUORUMAIL_BROKEN takes.
+// Guards whose removal a test of the whole binary notices, and the simulator does not.
+const (
+	DiskGuard        Switch = "disk-guard"        // commands grow the state although the disk is low
+	StartReserve     Switch = "start-reserve"     // the reserve file is not released for a start on a full disk
+	OverwriteApplied Switch = "overwrite-applied" // a leader or a snapshot replaces entries that were applied
+	RevertedVotes    Switch = "reverted-votes"    // a node votes although it has lost entries that it acknowledged
+	ReplicaHash      Switch = "replica-hash"      // a node keeps serving although its state differs from the majority's
+	ApplyPanics      Switch = "apply-panics"      // not a guard: the creation of FatalFolder panics in Apply
+)
+
+// FatalFolder is the name of the folder that ApplyPanics cannot create.
+const FatalFolder = "Fatal to Apply"
+
+// Guards are the names that QUORUMAIL_BROKEN takes besides All.
+func Guards() []Switch {
+	return []Switch{DiskGuard, StartReserve, OverwriteApplied, RevertedVotes, ReplicaHash, ApplyPanics}
+}
+
+// All are the safety measures whose removal the simulator must notice.
 func All() []Switch {
 	return []Switch{FsyncLog, FsyncBody, Dedupe, BarrierNone, BarrierAlone, QuorumSet, News, LogDropped,
 		SnapshotOverlap, SnapshotUnneeded, SnapshotRefill, SnapshotRetention, SnapshotOwnWrite, SnapshotBodies, TruncateFirst, TruncatePastState}

@@ -22,9 +22,10 @@ func Notice() (string, error) {
 	if names == "" {
 		return "THIS BUILD IS DELIBERATELY BROKEN, though " + variable + " switches nothing off now: never keep mail with it", nil
 	}
+	known := slices.Concat(All(), Guards())
 	for name := range strings.SplitSeq(names, ",") {
-		if !slices.Contains(All(), Switch(name)) {
-			return "", fmt.Errorf("%s names %q, which is none of %v", variable, name, All())
+		if !slices.Contains(known, Switch(name)) {
+			return "", fmt.Errorf("%s names %q, which is none of %v and %v", variable, name, All(), Guards())
 		}
 	}
 	return "THIS BUILD IS DELIBERATELY BROKEN: " + names, nil

@@ -127,9 +127,37 @@ func (c *combined) bound() error {
 	return nil
 }
 
-// DeleteRange forgets what it removes, and hands over what was changed before.
+// fewKeys are deleted one by one instead of as a range. Pebble sorts all deleted ranges of a batch or
+// a memtable again when it is read after each new one, so their cost is quadratic.
+const fewKeys = 1024
+
+// deleteFew deletes the keys of a range if they are few, and reports whether it did.
+func (c *combined) deleteFew(lower, upper []byte) (deleted bool, err error) {
+	if err := checkRange(lower, upper); err != nil {
+		return false, err
+	}
+	it, err := c.Iter(lower, upper)
+	if err != nil {
+		return false, err
+	}
+	var keys [][]byte
+	for ok := it.First(); ok && len(keys) <= fewKeys; ok = it.Next() {
+		keys = append(keys, bytes.Clone(it.Key()))
+	}
+	if err := errors.Join(it.Err(), it.Close()); err != nil || len(keys) > fewKeys {
+		return false, err
+	}
+	for _, k := range keys {
+		if err := c.Delete(k); err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// DeleteRange forgets what it removes. The look at the range hands over what was changed before.
 func (c *combined) DeleteRange(lower, upper []byte) error {
-	if err := c.handOver(); err != nil {
+	if deleted, err := c.deleteFew(lower, upper); deleted || err != nil {
 		return err
 	}
 	if err := c.b.DeleteRange(lower, upper); err != nil {

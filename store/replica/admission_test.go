@@ -42,9 +42,9 @@ func TestEstimate(t *testing.T) {
 			Changes: []*storepb.MemoChange{{Account: 7, Value: make([]byte, 100<<10)}}}}}, estimate{7, 101}},
 		"a whole mailbox":   {&storepb.Command{Op: &storepb.Command_Expunge{Expunge: &storepb.Expunge{Account: a, Mailbox: inbox, All: true}}}, estimate{a, 3}},
 		"a deleted mailbox": {&storepb.Command{Op: &storepb.Command_DeleteMailbox{DeleteMailbox: &storepb.DeleteMailbox{Account: a, Mailbox: inbox}}}, estimate{a, 3}},
-		"a removed account": {&storepb.Command{Op: &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: a}}}, estimate{a, 3}},
+		"a removed account": {&storepb.Command{Op: &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: a}}}, estimate{a, 3 + removalCost}},
 		"an unknown account": {&storepb.Command{Op: &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: 999}}},
-			estimate{999, 0}},
+			estimate{999, removalCost}},
 	} {
 		if got := n.estimate(tc.command); got != tc.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)

@@ -12,6 +12,9 @@ import (
 // costBytes of an encoded command cost as much as one message.
 const costBytes = 1 << 10
 
+// removalCost stands for the mailboxes that the removal of an account, or one step of it, takes along.
+const removalCost = 5 * state.MaxRemovedMailboxes
+
 // estimate is the expected work of applying a command.
 type estimate struct {
 	account uint64 // who asked for the work; 0 for the site
@@ -81,7 +84,7 @@ func (r *Replica) impliedMessages(c *storepb.Command) uint64 {
 		v := r.View()
 		defer v.Close()
 		usage, _ := v.Usage(store.AccountID(c.GetRemoveAccount().Account))
-		return uint64(max(usage.GetMessages(), 0))
+		return uint64(max(usage.GetMessages(), 0)) + removalCost
 	}
 	return 0
 }

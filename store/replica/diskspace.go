@@ -1,12 +1,15 @@
 package replica
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"sync"
 	"time"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/broken"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
@@ -73,6 +76,23 @@ func (r *Replica) checkDisk() error {
 		return nil // not a reason to refuse mail
 	}
 	return r.disk.observe(free, r.cfg.Now())
+}
+
+// checkGrowth is the one guard between all commands and a low disk. Bodies have theirs in NewBody.
+func (r *Replica) checkGrowth(ctx context.Context, c *storepb.Command) error {
+	if urgent(c) || broken.On(broken.DiskGuard) {
+		return nil
+	}
+	_, low := r.freeSpace()
+	if low == nil {
+		return nil
+	}
+	v := r.View()
+	defer v.Close()
+	if grows, err := v.Grows(c, store.IsEssential(ctx)); err != nil || !grows {
+		return err
+	}
+	return low
 }
 
 // bodyFreeBytes measures the disk that takes bodies and spools. A disk that is not watched is unlimited.

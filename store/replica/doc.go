@@ -29,7 +29,7 @@
 //
 // # Errors
 //
-// store.ErrUnavailable: nothing happened. store.ErrUnknownOutcome: it may have happened, and may still happen. Everything else is the
+// store.ErrUnavailable and store.ErrNoSpace: nothing happened. store.ErrUnknownOutcome: it may have happened, and may still happen. Everything else is the
 // command's answer.
 //
 // # Goroutines

@@ -428,6 +428,7 @@ func (r *Replica) noted() (map[store.BodyID]bool, error) {
 
 // ToFetch counts, up to limit, the bodies that this node knows it has to bring. After a checkpoint, of which nothing is noted one by one,
 // it compares its store with the state; while these are fetched it knows their number without that, and beyond limit, so that people see it fall.
+// A large store answers limit until they have been counted.
 func (r *Replica) ToFetch(limit int) (int, error) {
 	if r.Role() == store.RoleWitness {
 		absent, _, err := r.absentOnWitness(r.upkeep.checked.Load(), limit)
@@ -443,9 +444,18 @@ func (r *Replica) ToFetch(limit int) (int, error) {
 	if left := r.unfetched.Load(); left > 0 {
 		return max(int(left), len(noted)), nil
 	}
+	if r.isLarge() {
+		return max(r.refill.left(limit), len(noted)), nil
+	}
 	absent, err := r.absent(v, limit)
 	return max(len(absent), len(noted)), err
 }
+
+// quickWalkBodies is how many bodies can be compared with the state while somebody waits.
+const quickWalkBodies = 200_000
+
+// isLarge reports whether a walk of this node's bodies must be left to the background.
+func (r *Replica) isLarge() bool { return r.cfg.Blobs.Stats().Bodies > quickWalkBodies }
 
 const (
 	// maxMissing is how many missing bodies are listed at once.
@@ -458,10 +468,7 @@ const (
 // node may vote. Under load some body is always on its way, so the answer waits until those that were missing at the barrier are repaired. Bodies that come
 // after the barrier do not matter here: while the voters are being changed, each new body also goes to a majority of the future voters.
 func (r *Replica) answerMissing(ctx context.Context, _ store.ServerID, _ []byte) ([]byte, error) {
-	if err := r.barrier(ctx, r.cfg.Intervals.Barrier); err != nil {
-		return nil, err
-	}
-	ids, err := r.lacking()
+	ids, err := r.lackingAtBarrier(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -471,6 +478,21 @@ func (r *Replica) answerMissing(ctx context.Context, _ store.ServerID, _ []byte)
 		}
 	}
 	return encodeMissing(ids), nil
+}
+
+// lackingAtBarrier runs one walk at a time. A caller that has given up does not end its walk, so
+// they would pile up on a large store.
+func (r *Replica) lackingAtBarrier(ctx context.Context) ([]store.BodyID, error) {
+	select {
+	case r.walking <- struct{}{}:
+		defer func() { <-r.walking }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if err := r.barrier(ctx, r.cfg.Intervals.Barrier); err != nil {
+		return nil, err
+	}
+	return r.lacking()
 }
 
 // lacking lists the live bodies that are absent here or are noted as missing, and has them repaired.

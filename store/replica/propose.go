@@ -118,7 +118,7 @@ func (p *proposals) complete(seq uint64, res *storepb.Result) {
 // A bulk command may wait for admission until shortly before the deadline.
 //
 // Errors: store.ErrUnavailable, nothing happened; store.ErrUnknownOutcome, it may have happened or may still; store.ErrTooLarge, over
-// MaxCommandBytes; or that of the command's result (state.ResultError), which is returned beside it and must not be changed.
+// MaxCommandBytes; store.ErrNoSpace, the disk is low and the command would grow the state; or that of the command's result (state.ResultError), which is returned beside it and must not be changed.
 func (r *Replica) Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
 	res, err := r.propose(ctx, fill)
 	if err != nil {
@@ -161,6 +161,9 @@ func (r *Replica) proposeNow(ctx context.Context, fill func(*storepb.Command)) (
 		return nil, fmt.Errorf("propose: %w", err)
 	}
 	defer done()
+	if err := r.checkGrowth(ctx, c); err != nil {
+		return nil, err
+	}
 	ctx, cancel = context.WithTimeout(ctx, r.cfg.Intervals.Propose) // a longer deadline is for admission
 	defer cancel()
 	if err := ctx.Err(); err != nil {

@@ -81,7 +81,7 @@ func (r *Replica) FreeSpace(ctx context.Context) (Obstacles, error) {
 		return Obstacles{}, err
 	}
 	r.hurry.request(now)
-	if err := r.reconcile(ctx); err != nil {
+	if err := r.reconcileIfQuick(ctx); err != nil {
 		return Obstacles{}, err
 	}
 	last := Obstacles{Compacting: true}
@@ -95,6 +95,15 @@ func (r *Replica) FreeSpace(ctx context.Context) (Obstacles, error) {
 			return o, err
 		}
 	}
+}
+
+// reconcileIfQuick finds the bodies that no command has named. On a large store that would delay the
+// freeing of deleted mail, so it is left to the hourly job.
+func (r *Replica) reconcileIfQuick(ctx context.Context) error {
+	if r.isLarge() {
+		return nil
+	}
+	return r.reconcile(ctx)
 }
 
 // reclaimLoop hurries garbage collection when there is a reason.
@@ -129,7 +138,7 @@ func (j *reclaimJob) step(ctx context.Context, r *Replica) error {
 		before = math.MaxUint64
 	}
 	if becameLow {
-		if err := r.reconcile(ctx); err != nil {
+		if err := r.reconcileIfQuick(ctx); err != nil {
 			return err
 		}
 	}

@@ -35,6 +35,16 @@ func (f *refill) set(done, total int64, log *slog.Logger) {
 	f.publish(log)
 }
 
+// left returns how many bodies remain to be fetched, at least 1, or uncounted.
+func (f *refill) left(uncounted int) int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.total == 0 {
+		return uncounted
+	}
+	return int(max(f.total-f.done, 1))
+}
+
 // stored counts a body that was fetched.
 func (f *refill) stored(log *slog.Logger) {
 	f.mu.Lock()

@@ -59,6 +59,7 @@ type Replica struct {
 	witnessLow atomic.Bool // a witness has reported that it is low on disk space
 
 	fetchNow, deleteNow chan struct{} // capacity 1: something to do
+	walking             chan struct{} // holds one during lackingAtBarrier
 
 	hookMu      sync.Mutex
 	credentials []func(store.AccountID) // guarded by hookMu
@@ -77,7 +78,7 @@ func New(cfg Config) (*Replica, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Replica{cfg: cfg, fetchNow: make(chan struct{}, 1), deleteNow: make(chan struct{}, 1), registered: make(chan struct{})}
+	r := &Replica{cfg: cfg, fetchNow: make(chan struct{}, 1), deleteNow: make(chan struct{}, 1), walking: make(chan struct{}, 1), registered: make(chan struct{})}
 	if _, err := rand.Read(r.incarnation[:]); err != nil {
 		return nil, fmt.Errorf("choose the incarnation: %w", err)
 	}

@@ -55,11 +55,12 @@ func (b *batch) retireGroupEntries(group string) error {
 	if err != nil {
 		return err
 	}
-	return b.eachEntryOf(grantee{whoGroup, group}, func(owner, mailbox uint64, r *storepb.MailboxRights) error {
+	g := grantee{whoGroup, group}
+	return b.replaceGrants(g, g, func(r *storepb.MailboxRights) *storepb.MailboxRights {
 		if !guarded || r.Denied == 0 {
-			return b.dropRight(whoGroup, group, owner, mailbox)
+			return nil
 		}
-		return b.saveRight(whoGroup, group, owner, mailbox, &storepb.MailboxRights{Denied: r.Denied})
+		return &storepb.MailboxRights{Denied: r.Denied}
 	})
 }
 
@@ -90,7 +91,7 @@ func (b *batch) granteeID(who string) (uint64, error) {
 	if id, ok := removedAccountOf(who); ok {
 		return id, nil
 	}
-	if kind, err := kindOf(b, who); err != nil || kind != whoAccount {
+	if kind, err := b.granteeKind(who); err != nil || kind != whoAccount {
 		return 0, err
 	}
 	raw, err := b.Get(key(tabAddress, who))

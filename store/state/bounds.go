@@ -27,6 +27,9 @@ const (
 	// account may take along. All other commands wait meanwhile, on every node, and a read barrier does not wait for long: this many take
 	// well under a second. Who has more to do proposes several commands (package replica, split.go).
 	MaxMessages = 20_000
+	// MaxRemovedMailboxes bounds the mailboxes that the end of an account takes along, and maxRemovedShares both their ACL entries and their readers.
+	MaxRemovedMailboxes = 200
+	maxRemovedShares    = 2000
 	// MaxWrittenBytes bounds the entries of mailboxes that one STORE, COPY or MOVE writes, as they are stored. 5,000 of the largest ones fit, which is
 	// as many as proposers take at a time; only a COPY is not divided.
 	MaxWrittenBytes = 32 << 20

@@ -3,7 +3,6 @@ package state
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/hex"
 	"fmt"
 	"hash"
 	"io"
@@ -87,20 +86,4 @@ func (w *bufferedHash) pair(k, v []byte) {
 	w.buf = binary.BigEndian.AppendUint32(w.buf, uint32(len(v)))
 	w.buf = append(w.buf, k...)
 	w.write(v)
-}
-
-// Hash is the digest of the replicated state, and the index that it is of. Nodes at one index must agree.
-func (m *Machine) Hash() (uint64, string, error) {
-	v := m.View()
-	defer v.Close()
-	pos, err := v.Position()
-	if err != nil {
-		return 0, "", err
-	}
-	w := bufferedHash{out: io.Discard, h: sha256.New()}
-	if err := eachReplicated(v, func(k, val []byte) error { w.pair(k, val); return nil }); err != nil {
-		return 0, "", err
-	}
-	w.flush()
-	return pos.Index, hex.EncodeToString(w.h.Sum(nil)[:16]), nil
 }

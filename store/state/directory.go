@@ -202,6 +202,9 @@ func (b *batch) removeAccount(op *storepb.RemoveAccount) (*storepb.Result, error
 	if found, err := load(b, key(tabAccount, op.Account), a); err != nil || !found {
 		return refuse(store.ErrNotFound, "there is no such account"), err
 	}
+	if op.Step {
+		return b.removalStep(a)
+	}
 	var boxes []*storepb.Mailbox
 	messages := uint64(0)
 	if err := eachMailbox(b, a.Id, func(mb *storepb.Mailbox) bool {
@@ -213,6 +216,9 @@ func (b *batch) removeAccount(op *storepb.RemoveAccount) (*storepb.Result, error
 	}
 	if messages > MaxMessages {
 		return refuse(store.ErrTooLarge, "the account has %d messages, and at most %d may be left when it is removed", messages, MaxMessages), nil
+	}
+	if res, err := b.checkRemovalWork(a.Id); res != nil || err != nil {
+		return res, err
 	}
 	if err := b.beginRemoval(a); err != nil {
 		return nil, err
@@ -346,6 +352,7 @@ func (b *batch) saveAlias(a *storepb.Alias) error {
 
 // aliasesChanged notes that group memberships, and so rights in shared mailboxes, may have changed.
 func (b *batch) aliasesChanged() {
+	b.groups = nil
 	b.m.db.acls.changed(aliasesOwner, b.pos.Index)
 	b.touchSharing()
 }

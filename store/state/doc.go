@@ -28,6 +28,8 @@
 // view.go reads; listing.go (with listingblock.go, outline.go) keeps in memory what mailboxes hold that are read often, and decode.go decodes records fast;
 // preload.go loads large mailboxes in advance; overrides.go stores the flags of a large STORE, and entrywalk.go reads entries with them;
 // tracking.go records the keys that Apply changes, changeset.go and delta.go turn them into a backup's delta, and deltamerge.go applies deltas;
+// growth.go says which commands a node with a low disk refuses; failure.go names and skips a command that fails; divergence.go hashes the state and
+// refuses a snapshot of another history;
 // check*.go verify every invariant.
 //
 // Goroutines: one for each Checkpoint until its stream is closed, and those with which kv.Filtered reads two tables after the start. Apply and Restore are called one at a time;

@@ -132,6 +132,9 @@ func (in *Incoming) Activate(pos *storepb.LogPosition) error {
 	if _, err := clusterVersion(in.db); err != nil {
 		return err
 	}
+	if err := in.m.checkDescent(in.batch, pos); err != nil {
+		return err
+	}
 	raw, err := marshal.Marshal(pos)
 	if err != nil {
 		return err

@@ -63,6 +63,10 @@ type Applied struct {
 	Queued      []*storepb.QueueEntry // that this server owns since, or that became due at another time; not to be changed
 	Rules       bool                  // rules, routes, or the alias domains that rules match changed
 	Restored    bool                  // a checkpoint replaced everything; the other fields but Index say nothing
+
+	// HashRequested is set if the last entry changed a HashRequestMemo. A View that is taken during
+	// the announcement shows the state at Index.
+	HashRequested bool
 }
 
 // Config says where the state lives.
@@ -78,6 +82,13 @@ type Config struct {
 	// MemTableBytes and NoSpareLogs are those of kv.PebbleConfig.
 	MemTableBytes uint64
 	NoSpareLogs   bool
+
+	// Skip is asked before a command is carried out. If it reports true, the command is refused
+	// instead. Its error ends Apply. All nodes must skip the same commands. Nil: none is skipped.
+	Skip func(id CommandID, command []byte) (bool, error)
+	// RefuseDiverged makes Restore and Incoming.Activate fail with ErrDiverged or ErrOlder instead of
+	// dropping commands that were applied.
+	RefuseDiverged bool
 
 	// Tests make these small; 0 is the default.
 	commitBytes int   // so that one Apply takes several batches
@@ -102,6 +113,8 @@ type Machine struct {
 	listings  *listings
 	writeback bodyWriteback
 	tracking  atomic.Pointer[trackingRequest] // nil before the first TrackChanges
+
+	oldestAccepted atomic.Uint64 // see AcceptOlder
 }
 
 // Open opens or makes the state.
@@ -196,7 +209,8 @@ type batch struct {
 	ledger  ledgerWriter            // of the command
 	tracked *trackedBatch           // nil unless changes are tracked
 
-	mailEvents []mailEvent // of the command
+	mailEvents []mailEvent     // of the command
+	groups     map[string]bool // addresses that the command has found to be groups
 }
 
 // commitBytes is how much a batch collects before it is committed, between two entries. One entry may add MaxWrittenBytes and what belongs to them.
@@ -227,7 +241,7 @@ func (m *Machine) applyBatch(entries []Entry) (n int, err error) {
 	}
 	b := &batch{Batch: m.db.memory.Combine(writes), m: m, pos: proto.CloneOf(m.Position()), changed: map[MailboxRef]bool{}, tracked: tracked}
 	defer b.Close()
-	for n < len(entries) && b.Len() < m.cfg.commitBytes {
+	for n < len(entries) && b.Len() < m.cfg.commitBytes && !b.applied.HashRequested {
 		if err := b.applyEntry(entries[n]); err != nil {
 			return 0, fmt.Errorf("apply entry %d: %w", entries[n].Index, err)
 		}
@@ -289,8 +303,8 @@ func (b *batch) applyCommand(raw []byte) error {
 		b.m.cfg.Logger.Error("skipped a command with an invalid id", "pkg", "state", "index", b.pos.Index)
 		return nil
 	}
-	b.cmd, b.spent = c, keptWork{}
-	res, err := b.once(c, len(raw))
+	b.cmd, b.spent, b.groups = c, keptWork{}, nil
+	res, err := b.once(c, raw)
 	if err != nil {
 		return err
 	}
@@ -302,7 +316,7 @@ func properID(c *storepb.Command) bool {
 	return len(c.Incarnation) == incarnationBytes && c.Seq > 0 && c.Lowest > 0 && c.Lowest <= c.Seq && (c.Server == "" || validServerID(c.Server))
 }
 
-func (b *batch) once(c *storepb.Command, size int) (*storepb.Result, error) {
+func (b *batch) once(c *storepb.Command, raw []byte) (*storepb.Result, error) {
 	inc := &storepb.Incarnation{Lowest: 1, Server: c.Server}
 	if _, err := load(b, key(tabIncarnation, c.Incarnation), inc); err != nil {
 		return nil, err
@@ -327,20 +341,11 @@ func (b *batch) once(c *storepb.Command, size int) (*storepb.Result, error) {
 	if err := b.save(key(tabIncarnation, c.Incarnation), inc); err != nil {
 		return nil, err
 	}
-	if size > MaxCommandBytes {
-		return b.keepResult(c, refuse(store.ErrTooLarge, "the command has %d bytes; the limit is %d", size, MaxCommandBytes))
+	if len(raw) > MaxCommandBytes {
+		return b.keepResult(c, refuse(store.ErrTooLarge, "the command has %d bytes; the limit is %d", len(raw), MaxCommandBytes))
 	}
-	res, err := b.operation(c)
+	res, err := b.execute(c, raw)
 	if err != nil {
-		return nil, err
-	}
-	if err := b.writeJournals(); err != nil {
-		return nil, err
-	}
-	if err := b.writeLedger(res); err != nil {
-		return nil, err
-	}
-	if err := b.writeMailEvents(res); err != nil {
 		return nil, err
 	}
 	return b.keepResult(c, res)

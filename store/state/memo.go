@@ -127,6 +127,9 @@ func (b *batch) writeMemo(cr *storepb.ClusterRecord, c *storepb.MemoChange) erro
 	if c.Account != 0 {
 		b.touch(c.Account, uint64(store.Memos))
 	}
+	if c.Kind == HashRequestMemo {
+		b.applied.HashRequested = true
+	}
 	if err := errors.Join(b.noteMemo(cr, k, c), b.chargeMemo(cr, k, c)); err != nil {
 		return err
 	}

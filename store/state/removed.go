@@ -19,6 +19,78 @@ var lastingMemos = []string{CalendarMemo, CalendarTrashMemo, VCardMemo, "corresp
 // lastingMemosOfFormat8 replaces lastingMemos while nodes of that format may apply the same command.
 var lastingMemosOfFormat8 = []string{"correspondent", "jmap-address-book", "jmap-contact-card", "jmap-contacts", "jmap-identity", "second-factor", RulesMemo, "sieve-text"}
 
+// checkRemovalWork refuses to remove an account in one command if its mailboxes must be deleted first.
+func (b *batch) checkRemovalWork(account uint64) (*storepb.Result, error) {
+	if b.cmd.Version < store.FormatWorkLimits {
+		return nil, nil
+	}
+	if res, err := b.roomFor(0, key(tabName, account), MaxRemovedMailboxes, "mailboxes to remove with the account"); res != nil || err != nil {
+		return res, err
+	}
+	if res, err := b.roomFor(0, key(tabRights, account), maxRemovedShares, "ACL entries to remove with the account"); res != nil || err != nil {
+		return res, err
+	}
+	// INBOX cannot be deleted first, so its readers do not count.
+	id, _, err := mailboxID(b, account, inbox)
+	if err != nil {
+		return nil, err
+	}
+	from := after(key(tabReader, account, id))
+	readers, err := keysOf(b, from, after(key(tabReader, account)), maxRemovedShares+1)
+	if err != nil || len(readers) <= maxRemovedShares {
+		return nil, err
+	}
+	return refuse(store.ErrTooLarge, "the account's mailboxes have more than %d readers", maxRemovedShares), nil
+}
+
+// removalStep deletes as many mailboxes as a removal may take along, subfolders first. It stops at one
+// with more than MaxMessages.
+func (b *batch) removalStep(a *storepb.Account) (*storepb.Result, error) {
+	if !a.Suspended {
+		return refuse(store.ErrConflict, "the account %s is not suspended", a.Address), nil
+	}
+	ids, err := b.lastMailboxes(a.Id, MaxRemovedMailboxes)
+	if err != nil {
+		return nil, err
+	}
+	res, messages, shares := &storepb.Result{}, uint32(0), 0
+	for _, id := range ids {
+		mb := &storepb.Mailbox{}
+		if err := must(b, key(tabMailbox, a.Id, id), mb); err != nil {
+			return nil, err
+		}
+		if messages += min(mb.Messages, MaxMessages+1); messages > MaxMessages || shares > maxRemovedShares {
+			break
+		}
+		for _, table := range []byte{tabRights, tabReader} {
+			if err := each(b, key(table, a.Id, id), func(_, _ []byte) (bool, error) { shares++; return true, nil }); err != nil {
+				return nil, err
+			}
+		}
+		if err := b.dropMailbox(a.Id, mb); err != nil {
+			return nil, err
+		}
+		res.Count++
+	}
+	return res, nil
+}
+
+// lastMailboxes returns up to n mailboxes other than INBOX, in descending order of their names.
+func (b *batch) lastMailboxes(account uint64, n int) (ids []uint64, err error) {
+	names := key(tabName, account)
+	it, err := b.Iter(names, after(names))
+	if err != nil {
+		return nil, err
+	}
+	defer it.Close()
+	for ok := it.Last(); ok && len(ids) < n; ok = it.Prev() {
+		if string(it.Key()[len(names):]) != inbox {
+			ids = append(ids, binary.BigEndian.Uint64(it.Value()))
+		}
+	}
+	return ids, it.Err()
+}
+
 // beginRemoval suspends an account for the rest of the command. A large one is suspended by the proposer, and emptied by several commands: so what is deleted
 // of a suspended account is a part of its removal.
 func (b *batch) beginRemoval(a *storepb.Account) error {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -66,7 +67,12 @@ func (b *batch) forgetResends(before, now uint64) error {
 	if before/hourMs == hour || hour < 2 {
 		return nil
 	}
-	return b.DeleteRange(key(tabResend), key(tabResend, hour-1))
+	from, to := key(tabResend), key(tabResend, hour-1)
+	w, err := kv.Bulk(b.Batch, from, to) // the table's filter frees its memory only for a range
+	if err != nil {
+		return err
+	}
+	return w.DeleteRange(from, to)
 }
 
 // fresh leaves of a message's recipients those who do not have it: neither the account, nor anybody under the name that the client used. What a

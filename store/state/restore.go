@@ -32,6 +32,9 @@ func (m *Machine) Restore(r io.Reader) error {
 		return err
 	}
 	pos, err := readCheckpoint(r, db)
+	if err == nil {
+		err = m.checkDescent(db, pos)
+	}
 	if err != nil {
 		err = errors.Join(fmt.Errorf("read a snapshot: %w", err), db.Close())
 		if name != "" {

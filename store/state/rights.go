@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -74,11 +75,31 @@ func kindOf(r kv.Reader, who string) (string, error) {
 	return whoGroup, nil
 }
 
+// granteeKind is kindOf for a command that looks at many ACL entries. It decodes each group once,
+// because a group may have thousands of members. aliasesChanged forgets the groups.
+func (b *batch) granteeKind(who string) (string, error) {
+	if b.groups[who] {
+		return whoGroup, nil
+	}
+	kind, err := kindOf(b, who)
+	if kind == whoGroup {
+		if b.groups == nil {
+			b.groups = map[string]bool{}
+		}
+		b.groups[who] = true
+	}
+	return kind, err
+}
+
 // indexKind returns the kind under which an existing ACL entry is indexed. An entry whose grantee
 // does not exist is the denial of a removed group.
 func indexKind(r kv.Reader, who string) (string, error) {
 	if isRemovedGrantee(who) {
 		return whoRemoved, nil
+	}
+	if b, applying := r.(*batch); applying {
+		kind, err := b.granteeKind(who)
+		return cmp.Or(kind, whoGroup), err
 	}
 	kind, err := kindOf(r, who)
 	return cmp.Or(kind, whoGroup), err
@@ -389,33 +410,69 @@ func (b *batch) dropRights(account, mailbox uint64) error {
 
 // dropGrants takes along the rights of an account or a group that ends.
 func (b *batch) dropGrants(kind, who string) error {
-	return b.eachEntryOf(grantee{kind, who}, func(owner, mailbox uint64, _ *storepb.MailboxRights) error {
-		return b.dropRight(kind, who, owner, mailbox)
-	})
+	return b.replaceGrants(grantee{kind, who}, grantee{}, func(*storepb.MailboxRights) *storepb.MailboxRights { return nil })
 }
 
 // moveGrants gives the ACL entries of an account another name.
 func (b *batch) moveGrants(from, to grantee) error {
-	return b.eachEntryOf(from, func(owner, mailbox uint64, r *storepb.MailboxRights) error {
-		return errors.Join(b.dropRight(from.kind, from.name, owner, mailbox), b.saveRight(to.kind, to.name, owner, mailbox, r))
-	})
+	return b.replaceGrants(from, to, func(r *storepb.MailboxRights) *storepb.MailboxRights { return r })
 }
 
-// eachEntryOf calls f for the ACL entries of an account or a group. f may change them.
-func (b *batch) eachEntryOf(g grantee, f func(owner, mailbox uint64, r *storepb.MailboxRights) error) error {
-	prefix := g.prefix()
-	keys, err := keysOf(b, prefix, after(prefix), maxGranteeEntries)
+// grant is an ACL entry as its grantee finds it.
+type grant struct {
+	owner, mailbox uint64
+	rights         *storepb.MailboxRights
+}
+
+// replaceGrants removes the ACL entries of an account or a group, and gives to what change returns
+// for each, unless that is nil. They may be maxGranteeEntries, so it avoids all point reads.
+func (b *batch) replaceGrants(from, to grantee, change func(*storepb.MailboxRights) *storepb.MailboxRights) error {
+	grants, err := b.grantsOf(from)
+	if err != nil || len(grants) == 0 {
+		return err
+	}
+	w, err := kv.Bulk(b.Batch, key(tabRights), after(key(tabGrant)))
 	if err != nil {
 		return err
 	}
-	for _, k := range keys {
-		owner, mailbox, r := binary.BigEndian.Uint64(k[len(prefix):]), lastNumber(k), &storepb.MailboxRights{}
-		if err := must(b, key(tabRights, owner, mailbox, g.name), r); err != nil {
-			return err
+	b.touchGrantee(from)
+	for _, g := range grants {
+		b.m.db.acls.changed(g.owner, b.pos.Index)
+		b.touch(g.owner, g.mailbox)
+		err := errors.Join(w.Delete(grantKey(from.kind, from.name, g.owner, g.mailbox)), w.Delete(key(tabRights, g.owner, g.mailbox, from.name)))
+		if r := change(g.rights); r != nil && err == nil {
+			b.touchGrantee(to)
+			raw, bad := marshal.Marshal(r)
+			err = errors.Join(bad, w.Set(grantKey(to.kind, to.name, g.owner, g.mailbox), nil), w.Set(key(tabRights, g.owner, g.mailbox, to.name), raw))
 		}
-		if err := f(owner, mailbox, r); err != nil {
+		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (b *batch) grantsOf(of grantee) ([]grant, error) {
+	prefix := of.prefix()
+	keys, err := keysOf(b, prefix, after(prefix), maxGranteeEntries)
+	if err != nil || len(keys) == 0 {
+		return nil, err
+	}
+	it, err := b.Iter(key(tabRights), after(key(tabRights)))
+	if err != nil {
+		return nil, err
+	}
+	defer it.Close()
+	grants := make([]grant, len(keys))
+	for i, k := range keys {
+		g := grant{binary.BigEndian.Uint64(k[len(prefix):]), lastNumber(k), &storepb.MailboxRights{}}
+		if entry := key(tabRights, g.owner, g.mailbox, of.name); !it.SeekGE(entry) || !bytes.Equal(it.Key(), entry) {
+			return nil, cmp.Or(it.Err(), fmt.Errorf("the ACL entry %q is indexed, but missing: the state is damaged", entry))
+		}
+		if err := unmarshal(it.Value(), g.rights); err != nil {
+			return nil, err
+		}
+		grants[i] = g
+	}
+	return grants, nil
 }

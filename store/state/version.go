@@ -17,6 +17,9 @@ const allowAttachments = "allow-attachments"
 
 // Needs returns the lowest command format that can express c. Package store names the formats.
 func Needs(c *storepb.Command) uint32 {
+	if c.GetRemoveAccount().GetStep() {
+		return store.FormatWorkLimits
+	}
 	if c.Guest != 0 || hasGuardedEntry(c) || hasImportedUIDL(c) {
 		return store.FormatGuards
 	}

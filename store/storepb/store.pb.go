@@ -6234,6 +6234,7 @@ func (x *PutAccount) GetRename() bool {
 type RemoveAccount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	Step          bool                   `protobuf:"varint,2,opt,name=step,proto3" json:"step,omitempty"` // version 10: only deletes some mailboxes of the suspended account, never INBOX; Result.count says how many
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6273,6 +6274,13 @@ func (x *RemoveAccount) GetAccount() uint64 {
 		return x.Account
 	}
 	return 0
+}
+
+func (x *RemoveAccount) GetStep() bool {
+	if x != nil {
+		return x.Step
+	}
+	return false
 }
 
 type PutCredential struct {
@@ -14515,9 +14523,10 @@ const file_store_proto_rawDesc = "" +
 	"\aaccount\x18\x01 \x01(\v2\x18.quorumail.store.AccountR\aaccount\x12\x16\n" +
 	"\x06create\x18\x02 \x01(\bR\x06create\x12=\n" +
 	"\vcredentials\x18\x03 \x03(\v2\x1b.quorumail.store.CredentialR\vcredentials\x12\x16\n" +
-	"\x06rename\x18P \x01(\bR\x06rename\")\n" +
+	"\x06rename\x18P \x01(\bR\x06rename\"=\n" +
 	"\rRemoveAccount\x12\x18\n" +
-	"\aaccount\x18\x01 \x01(\x04R\aaccount\"~\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\bR\x04step\"~\n" +
 	"\rPutCredential\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12;\n" +
 	"\n" +

@@ -37,7 +37,7 @@ func (s NodeSource) Register(a *admin.Server) {
 		admin.Method{Name: "backup.bodies", Summary: "Read message bodies for a backup", Effect: admin.Discloses, Who: admin.Local, Bulk: true},
 	)
 	admin.Handle(a, "backup.hold", s.holdSweeps)
-	admin.Handle(a, "backup.lost", s.lostBodies)
+	admin.HandleLong(a, "backup.lost", s.lostBodies)
 	admin.HandleStream(a, "backup.checkpoint", func(ctx context.Context, _ admin.Empty, w io.Writer) error {
 		r, err := s.Checkpoint(ctx)
 		if err != nil {

@@ -173,7 +173,7 @@ func (s *Service) takeSteps(ctx context.Context, src *source, steps []reconcile.
 		case err == nil:
 			s.log.Info("applied a change from an LDAP directory", "directory", src.name, "action", step.Action, "account", step.Address, "detail", step.Detail)
 		case isRace(err) || errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrTooLarge),
-			errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrOverQuota) || errors.Is(err, store.ErrTooMany):
+			errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrOverQuota) || errors.Is(err, store.ErrTooMany) || errors.Is(err, store.ErrNoSpace):
 			refusals[i] = err
 		default:
 			return err

@@ -34,7 +34,9 @@ type Config struct {
 	Alerts func() bool
 	// Drills returns the results of failover drills; nil: there are none.
 	Drills func() (health.Drills, error)
-	Now    func() time.Time
+	// Comparison returns the outcome of the comparisons of the replicas; nil: there are none.
+	Comparison func() (health.Comparison, error)
+	Now        func() time.Time
 	// CheckBackups, which is optional, looks at the backups before a thorough survey.
 	CheckBackups func(context.Context)
 	// SpamGap, which is optional, says why the site has no effective spam protection.
@@ -100,6 +102,11 @@ func (s *Surveyor) readState(f *health.Facts) (domains []string, err error) {
 	if s.cfg.Drills != nil {
 		if f.Drills, err = s.cfg.Drills(); err != nil {
 			return nil, fmt.Errorf("read the drills: %w", err)
+		}
+	}
+	if s.cfg.Comparison != nil {
+		if f.Comparison, err = s.cfg.Comparison(); err != nil {
+			return nil, fmt.Errorf("read the comparison of the replicas: %w", err)
 		}
 	}
 	if s.cfg.SingleCopy != nil {

@@ -114,7 +114,7 @@ func (in *inbox) handle(ctx context.Context, d *delivery) error {
 		in.last = in.readInvitation(attempt, d.Email)
 	}
 	_, cause := in.apply(attempt, d, in.last, move)
-	if cause == nil || ctx.Err() != nil {
+	if cause == nil || ctx.Err() != nil || errors.Is(cause, store.ErrNoSpace) { // a low disk stops all deliveries alike
 		return cause
 	}
 	return in.deferDelivery(ctx, d, move, cause)
@@ -155,7 +155,7 @@ func (s *Service) retryDeferred(ctx context.Context) error {
 		defer cancel()
 		d, done := &row.Value, deferred.Delete(record.Site, row.Key).IfRevision(row.Revision)
 		isCommitted, cause := s.apply(attempt, d, s.readInvitation(attempt, d.Email), done)
-		if isCommitted || cause != nil && s.cfg.Now().Sub(time.UnixMilli(d.UnixMs)) < retryPeriod {
+		if isCommitted || errors.Is(cause, store.ErrNoSpace) || cause != nil && s.cfg.Now().Sub(time.UnixMilli(d.UnixMs)) < retryPeriod {
 			return cause
 		}
 		_, err := record.Commit(ctx, s.cfg.Store, done)

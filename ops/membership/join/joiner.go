@@ -85,6 +85,10 @@ func (j *Joiner) requestCertificate(ctx context.Context, dataDir string) (identi
 		return identity.Credentials{}, err
 	}
 	res, err := j.send(ctx)
+	for res.Busy && ctx.Err() == nil { // each answer takes a while, and all of it longer the larger the store is
+		slog.Info("waiting to join", "pkg", "node", "reason", err)
+		res, err = j.send(ctx)
+	}
 	if err != nil {
 		return identity.Credentials{}, err
 	}
@@ -118,6 +122,8 @@ func (j *Joiner) send(ctx context.Context) (response, error) {
 			errs = append(errs, fmt.Errorf("%s: %w", a, err))
 		case res.Final:
 			return res, fmt.Errorf("%w: %s", ErrRejected, res.Error)
+		case res.Busy:
+			return res, errors.New(res.Error)
 		case res.Error != "":
 			errs = append(errs, fmt.Errorf("%s: %s", a, res.Error))
 		default:

@@ -34,6 +34,7 @@ type response struct {
 	Secrets []byte `json:"secrets_key,omitempty"`
 	Error   string `json:"error,omitempty"`
 	Final   bool   `json:"final,omitempty"` // retrying will not help
+	Busy    bool   `json:"busy,omitempty"`  // the cluster is still making room for this node
 
 	Now  time.Time `json:"now,omitzero"`   // the time of most members; older versions omit it
 	Down []string  `json:"down,omitempty"` // for Look: the names of voters that are unreachable

@@ -59,6 +59,7 @@ func (s *Server) Admit(ctx context.Context, from net.Addr, raw []byte) ([]byte, 
 			s.Logger.Info("rejected a node's request to join", "pkg", "node", "node", r.ID, "name", r.Name, "address", r.Address, "err", err)
 		}
 		res = response{Error: err.Error(), Final: errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrInvalid)}
+		res.Busy = errors.Is(err, maintenance.ErrStillChecking)
 	}
 	res.Now = s.Now()
 	return json.Marshal(res)

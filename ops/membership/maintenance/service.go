@@ -40,6 +40,8 @@ type Config struct {
 	Gossip     func(cluster.ServerID) gossip.Member
 	// Invite makes an invite, and tells the hash by which the state knows it.
 	Invite func(ctx context.Context, validMinutes int) (token string, hash [32]byte, err error)
+	// RequireAgreement fails unless all voters have the same state. Nil: an upgrade is finished without that.
+	RequireAgreement func(ctx context.Context) error
 	// InviteAs is Invite for any role. Without it, only store nodes can be replaced.
 	InviteAs func(ctx context.Context, validMinutes int, role store.Role) (token string, hash [32]byte, err error)
 	Logger   *slog.Logger
@@ -72,7 +74,7 @@ func (s *Service) Register(server *admin.Server) {
 	admin.Handle(server, "node.replace.cancel", s.CancelReplacement)
 	admin.Handle(server, "node.role", s.ChangeRole)
 	admin.Handle(server, "upgrade.check", s.CheckUpgrade)
-	admin.Handle(server, "upgrade.finish", s.FinishUpgrade)
+	admin.HandleLong(server, "upgrade.finish", s.FinishUpgrade)
 	server.Describe([]admin.Method{
 		{Name: "node.list", Summary: "List the nodes, with their drains and replacements", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "node.drain", Summary: "Start draining a node", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},

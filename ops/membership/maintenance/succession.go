@@ -149,6 +149,9 @@ func (s *Service) Replaces(ctx context.Context, invite [32]byte, address string)
 	return cluster.ServerID(old.id), err
 }
 
+// ErrStillChecking is a store.ErrUnavailable of MakeRoom after which the caller should ask again.
+var ErrStillChecking = store.Errorf(store.ErrUnavailable, "the nodes are still checking that they hold all mail")
+
 // MakeRoom removes the member that Replaces has named, if it has the address: two cannot have the same. That costs no safety, for a node that does
 // not answer adds to no majority, and the removal waits until the others hold every message. store.ErrUnavailable: that takes longer.
 func (s *Service) MakeRoom(ctx context.Context, replaced cluster.ServerID, address string) error {
@@ -164,8 +167,13 @@ func (s *Service) MakeRoom(ctx context.Context, replaced cluster.ServerID, addre
 		if err != nil || removal.Done {
 			return err
 		}
-		if !task.Sleep(ctx, advanceEvery) {
-			return store.Errorf(store.ErrUnavailable, "%s had this address and must be removed first (%s)", old.name, removal.Waiting)
+		if task.Sleep(ctx, advanceEvery) {
+			continue
 		}
+		class := store.ErrUnavailable
+		if removal.Checking {
+			class = ErrStillChecking
+		}
+		return store.Errorf(class, "%s had this address and must be removed first (%s)", old.name, removal.Waiting)
 	}
 }

@@ -83,7 +83,7 @@ func JudgeUpgrade(version uint32, nodes []admin.UpgradeNode) admin.Upgrade {
 }
 
 // FinishUpgrade puts the newest version of commands into force, after which no older program can take part. store.ErrConflict: some node is not
-// known to run the new program.
+// known to run the new program, or its state differs.
 func (s *Service) FinishUpgrade(ctx context.Context, _ admin.Empty) (admin.Upgrade, error) {
 	if err := s.catchUp(ctx); err != nil {
 		return admin.Upgrade{}, err
@@ -98,6 +98,11 @@ func (s *Service) FinishUpgrade(ctx context.Context, _ admin.Empty) (admin.Upgra
 			reasons = append(reasons, o.AsMessage())
 		}
 		return u, i18n.Errorf(store.ErrConflict, "node.upgrade-blocked", "the upgrade cannot be finished: %s", i18n.Join("; ", reasons...))
+	}
+	if s.cfg.RequireAgreement != nil { // afterwards, no node can go back
+		if err := s.cfg.RequireAgreement(ctx); err != nil {
+			return u, err
+		}
 	}
 	_, raiseErr := s.cfg.Store.Propose(ctx, func(c *storepb.Command) {
 		c.Op = &storepb.Command_RaiseVersion{RaiseVersion: &storepb.RaiseVersion{Version: u.ProgramVersion}}

@@ -2,6 +2,8 @@
 package machine
 
 import (
+	"errors"
+	"fmt"
 	"io"
 
 	"github.com/quorumail/quorumail/cluster"
@@ -46,6 +48,17 @@ func position(p *storepb.LogPosition) cluster.Position {
 		out.Configuration.Servers = append(out.Configuration.Servers, cluster.Server{ID: cluster.ServerID(s.Id), Address: s.Address, Voter: s.Voter})
 	}
 	return out
+}
+
+// Restore implements cluster.Machine.
+func (m Machine) Restore(r io.Reader) error { return refusal(m.Machine.Restore(r)) }
+
+// refusal gives the refusal of a snapshot the name that the cluster knows.
+func refusal(err error) error {
+	if errors.Is(err, state.ErrDiverged) {
+		return fmt.Errorf("%w: %w", cluster.ErrDiverged, err)
+	}
+	return err
 }
 
 // Checkpoint implements cluster.Machine.

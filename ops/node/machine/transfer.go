@@ -33,5 +33,5 @@ type incoming struct{ *state.Incoming }
 func (in incoming) Activate(at cluster.Position) error {
 	p := logPosition(at.Configuration)
 	p.Index, p.Term = at.Index, at.Term
-	return in.Incoming.Activate(p)
+	return refusal(in.Incoming.Activate(p))
 }

@@ -79,11 +79,15 @@ func (s *stoppedNode) ahead(dir string) (m *state.Machine, drop func() error, er
 	if err != nil {
 		return nil, nil, err
 	}
+	skip, err := Skipper(s.cfg.DataDir, slog.New(slog.DiscardHandler), func() {})
+	if err != nil {
+		return nil, nil, err
+	}
 	path, err := os.MkdirTemp(dir, offlineFolder)
 	if err != nil {
 		return nil, nil, err
 	}
-	if m, err = state.Open(state.Config{Dir: path, Blobs: s.blobs, OnFatal: func(error) {}}); err != nil {
+	if m, err = state.Open(state.Config{Dir: path, Blobs: s.blobs, OnFatal: func(error) {}, Skip: skip}); err != nil {
 		return nil, nil, errors.Join(err, os.RemoveAll(path))
 	}
 	drop = func() error { return errors.Join(m.Close(), os.RemoveAll(path)) }

@@ -141,6 +141,11 @@ func (o *OldNode) Describe(ctx context.Context) (d merge.Description, err error)
 
 // List implements merge.Source.
 func (o *OldNode) List(ctx context.Context, after store.EmailID, f func(*merge.Item) error) error {
+	return o.withWholeLog(ctx, func(v *state.View) error { return merge.ListState(ctx, v, after, f) })
+}
+
+// withWholeLog calls f with the node's state after its whole log.
+func (o *OldNode) withWholeLog(ctx context.Context, f func(*state.View) error) error {
 	return o.withLog(ctx, func(s *stoppedNode) (err error) {
 		dir := filepath.Join(s.cfg.DataDir, mergeDir)
 		defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
@@ -151,7 +156,7 @@ func (o *OldNode) List(ctx context.Context, after store.EmailID, f func(*merge.I
 		defer func() { err = errors.Join(err, drop()) }()
 		v := m.View()
 		defer v.Close()
-		return merge.ListState(ctx, v, after, f)
+		return f(v)
 	})
 }
 

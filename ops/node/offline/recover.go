@@ -21,6 +21,7 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/membership/succession"
 	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/ops/node/internal/statecheck"
 	"github.com/quorumail/quorumail/ops/node/machine"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
@@ -303,8 +304,10 @@ func (r *Recovery) Run(ctx context.Context, cfg *config.Config, log *slog.Logger
 	if err := cluster.BeginLogAt(ctx, cfg.DataDir, cfg.Raft.LogStore, pos); err != nil {
 		return fmt.Errorf("create a new Raft log: %w", err)
 	}
-	if err := removeIfThere(filepath.Join(cfg.DataDir, identity.JoiningFile)); err != nil {
-		return err
+	for _, name := range []string{identity.JoiningFile, divergedFile, statecheck.RebuildFile} { // they are about the former cluster
+		if err := removeIfThere(filepath.Join(cfg.DataDir, name)); err != nil {
+			return err
+		}
 	}
 	if err := r.Former.Save(cfg.DataDir); err != nil {
 		return err

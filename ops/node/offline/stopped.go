@@ -36,13 +36,17 @@ func openStopped(ctx context.Context, cfg *config.Config, log *slog.Logger) (s *
 	if err := identity.CheckLinkedBodies(cfg.DataDir); err != nil { // opening would create an empty store
 		return nil, err
 	}
+	skip, err := Skipper(cfg.DataDir, log, func() {})
+	if err != nil {
+		return nil, err
+	}
 	s = &stoppedNode{cfg: cfg}
 	cache := kv.NewCache(cfg.Limits.Cache.Of(config.AvailableMemory()))
 	fatal := func(error) {} // what fails afterwards says so
 	if s.blobs, err = blob.Open(blob.Config{Dir: identity.Bodies(cfg.DataDir), Cache: cache, OnFatal: fatal, Logger: log}); err != nil {
 		return nil, inUse(cfg.DataDir, err)
 	}
-	if s.machine, err = state.Open(state.Config{Dir: filepath.Join(cfg.DataDir, "state"), Cache: cache, Blobs: s.blobs, OnFatal: fatal, Logger: log}); err != nil {
+	if s.machine, err = state.Open(state.Config{Dir: filepath.Join(cfg.DataDir, "state"), Cache: cache, Blobs: s.blobs, OnFatal: fatal, Logger: log, Skip: skip}); err != nil {
 		return nil, errors.Join(inUse(cfg.DataDir, err), s.blobs.Close())
 	}
 	if s.log, s.logErr = cluster.OpenStoppedLog(ctx, cfg.DataDir, cfg.Raft.LogStore, log); errors.Is(s.logErr, syscall.EAGAIN) {

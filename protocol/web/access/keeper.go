@@ -114,7 +114,7 @@ func (k *Keeper) changeOnce(ctx context.Context, p plan) error {
 	}
 	changes, err := p(v)
 	if err == nil {
-		_, err = record.Commit(ctx, k.cfg.Store, changes...)
+		_, err = record.Commit(store.Essential(ctx), k.cfg.Store, changes...)
 	}
 	return err
 }

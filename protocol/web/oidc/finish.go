@@ -139,10 +139,10 @@ func (s *Service) prove(ctx context.Context, p *Provider, f Flow, c claims) (acc
 	account := idOf(m.account)
 	proof := access.Proof{Account: account, Binding: m.binding.Value.ID, Authenticated: c.time("auth_time"),
 		Spend: func(v *state.View) ([]record.Change, error) { return s.spend(v, account, f) }}
-	if err := s.noteLogin(ctx, proof, p.groupsIn(c)); err != nil {
+	if err := s.noteLogin(store.Essential(ctx), proof, p.groupsIn(c)); err != nil {
 		return access.Proof{}, err
 	}
-	return proof, s.cfg.Accounts.SyncRole(ctx, account) // before the session, which must not get a withdrawn role
+	return proof, s.cfg.Accounts.SyncRole(store.Essential(ctx), account) // before the session, which must not get a withdrawn role
 }
 
 // noteLogin stores the user's groups in the binding, unless the flow is spent.

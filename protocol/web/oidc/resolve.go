@@ -54,7 +54,7 @@ func (s *Service) resolve(ctx context.Context, p *Provider, id identity) (m matc
 
 func (s *Service) bind(ctx context.Context, p *Provider, id identity, m match) error {
 	b := Binding{ID: rand.Text(), Provider: p.ID, Subject: id.subject, Created: s.cfg.Now()}
-	_, err := record.Commit(ctx, s.cfg.Store, Bindings.Put(idOf(m.account), "", b).IfRevision(m.binding.Revision),
+	_, err := record.Commit(store.Essential(ctx), s.cfg.Store, Bindings.Put(idOf(m.account), "", b).IfRevision(m.binding.Revision),
 		subjectIndex.Put(record.Site, subjectKey(p.ID, id.subject), idOf(m.account)).IfRevision(m.entry.Revision))
 	return err
 }

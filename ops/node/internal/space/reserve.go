@@ -5,23 +5,27 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/store/broken"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
 // limits.min_free_disk keeps mail from filling the disk, but not other programs. A node whose disk is
 // completely full cannot write its log, so it could not even delete mail. The reserve file gives it the
-// room to do so.
+// room to do so. A running node releases one half of it. The other program may take that too, so the
+// second half is kept for the next start.
 const (
 	reserveFile     = "reserve"
-	maxReserveBytes = 32 << 20
+	maxReserveBytes = 32 << 20 // of each half
 	// releaseBelowBytes is the free space below which the reserve is given up.
 	releaseBelowBytes = 4 << 20
 
@@ -76,15 +80,15 @@ func (s *Service) truncateIfLow(ctx context.Context, last *truncation, now time.
 // reserve is the state of the reserve file.
 type reserve struct {
 	path   string
-	bytes  int64
-	held   bool
-	failed bool // the file could not be created, which is not tried again
+	bytes  int64 // of each half
+	held   bool  // both halves are there
+	failed bool  // the file could not be created, which is not tried again
 }
 
 func (s *Service) reserve() *reserve {
 	r := &reserve{path: filepath.Join(s.cfg.DataDir, reserveFile), bytes: min(s.cfg.MinFreeBytes/2, cmp.Or(s.cfg.ReserveBytes, maxReserveBytes))}
-	info, err := os.Stat(r.path)
-	r.held = err == nil && info.Size() > 0
+	var file syscall.Stat_t // a copy of the data directory may have the file without its blocks
+	r.held = syscall.Stat(r.path, &file) == nil && file.Size > r.bytes && file.Blocks*512 > r.bytes
 	return r
 }
 
@@ -95,9 +99,9 @@ func (s *Service) adjust(r *reserve) {
 	case err != nil: // the replica logs it
 	case r.held && free < releaseBelowBytes:
 		r.held = false
-		s.cfg.Logger.Error("the disk is full; released the reserve file to keep running", "file", r.path, "advice", "run quorumail space")
-		if err := releaseReserve(s.cfg.DataDir); err != nil {
-			s.cfg.Logger.Error("failed to remove the reserve file", "err", err)
+		s.cfg.Logger.Error("the disk is full; released half of the reserve file to keep running", "file", r.path, "advice", "run quorumail space")
+		if err := os.Truncate(r.path, r.bytes); err != nil {
+			s.cfg.Logger.Error("failed to shorten the reserve file", "err", err)
 		}
 	case !r.held && !r.failed && int64(free) >= s.cfg.MinFreeBytes+4*r.bytes:
 		err := r.create()
@@ -113,23 +117,25 @@ func (r *reserve) create() error {
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(os.Chmod(r.path, 0o600), durable.Allocate(f, r.bytes), f.Close()); err != nil {
+	if err = errors.Join(os.Chmod(r.path, 0o600), durable.Allocate(f, 2*r.bytes), f.Close()); err != nil {
 		return errors.Join(err, os.Remove(r.path))
 	}
 	return nil
 }
 
-func releaseReserve(dataDir string) error {
-	if err := os.Remove(filepath.Join(dataDir, reserveFile)); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
 // MakeRoomToStart releases the reserve if the disk is too full for the stores to replay their logs.
-func MakeRoomToStart(dataDir string) error {
-	if free, err := durable.FreeBytes(dataDir); err != nil || free >= flushBytes {
+// It must come before the first write to the data directory.
+func MakeRoomToStart(dataDir string, log *slog.Logger) error {
+	if free, err := durable.FreeBytes(dataDir); err != nil || free >= flushBytes || broken.On(broken.StartReserve) {
 		return nil // opening the stores reports a disk that cannot be used
 	}
-	return releaseReserve(dataDir)
+	path := filepath.Join(dataDir, reserveFile)
+	err := os.Remove(path)
+	if err == nil {
+		log.Error("the disk is full; released the reserve file to start", "pkg", "node", "file", path, "advice", "run quorumail space")
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }

@@ -171,7 +171,7 @@ func TestReserveIsReleasedOnlyOnAFullDisk(t *testing.T) {
 		r := s.reserve() // as after a restart
 		s.adjust(r)
 		n, err := s.measure()
-		if want := step.held && !r.failed; err != nil || (n.ReserveBytes >= 8<<20) != want {
+		if want := step.held && !r.failed; err != nil || (n.ReserveBytes >= 16<<20) != want || step.freeMiB == 3 && !r.failed && n.ReserveBytes != 8<<20 {
 			t.Errorf("%+v: %d bytes, %v", step, n.ReserveBytes, err)
 		}
 	}

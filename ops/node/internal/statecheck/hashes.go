@@ -81,7 +81,7 @@ func (c *Checker) stateHashes(ctx context.Context, r admin.StateHashesRequest) (
 			nodes = append(nodes, n)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, min(time.Duration(r.WaitMs)*time.Millisecond, time.Hour))
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(r.WaitMs)*time.Millisecond)
 	defer cancel()
 	return compareSites(ctx, nodes, replicas, func(ctx context.Context, id string) (h admin.StateHash, err error) {
 		raw, err := c.cluster.Call(ctx, cluster.ServerID(id), methodStateHash, nil)

@@ -94,6 +94,7 @@ func (r *Reporter) Status(ctx context.Context, _ admin.Empty) (admin.Status, err
 		Missing: missing, Queues: queues, Listeners: r.Listeners(), Version: r.Version, Ready: true, HasHealth: true, CertificateUntil: r.Certificate.Until()}
 	if err := r.Ready.Check(); err != nil {
 		out.Ready, out.NotReady, out.Drained = false, err.Error(), errors.Is(err, ready.ErrDrained)
+		out.DiskLow = r.Ready.Stage() == ready.Serving && errors.Is(err, store.ErrNoSpace)
 	}
 	for _, removed := range r.Presence.Findings() {
 		out.Ready, out.NotReady = false, removed.Problem.EN

@@ -210,6 +210,7 @@ export interface Methods {
   'recall.preview': { request: RecallRequest; response: RecallPlan };
   'recall.run': { request: RecallRequest; response: RecallPlan };
   'recall.undo': { request: RecallUndoRequest; response: RecallUndone };
+  'replicas.compare': { request: EmptyInput; response: HealthComparison };
   'reports': { request: ReportsRequest; response: Reports };
   'reports.send': { request: EmptyInput; response: ReportsSent };
   'restriction.list': { request: EmptyInput; response: Restriction[] | null };
@@ -2881,6 +2882,7 @@ export type Status = {
   applied: number;
   certificate_until?: string;
   commit: number;
+  disk_low?: boolean;
   drained?: boolean;
   frontends?: FrontEnd[];
   has_health?: boolean;
@@ -3408,6 +3410,13 @@ export type HealthBackups = {
   verified?: HealthBackup;
 };
 
+export type HealthComparison = {
+  agreed?: string;
+  differ?: string[];
+  no_majority?: boolean;
+  since?: string;
+};
+
 export type HealthDNSRecord = {
   kind: string;
   problem?: HealthText;
@@ -3520,6 +3529,7 @@ export type HealthQueue = {
 export type HealthReport = {
   at: string;
   backups?: HealthBackups;
+  comparison?: HealthComparison;
   dns?: HealthDomainDNS[];
   drills?: HealthDrills;
   findings: HealthFinding[] | null;

@@ -144,6 +144,7 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'spam.block-list': 'Turn block list on or off',
   'spam.forget': 'Reset spam filter training',
   'spam.rspamd-password': 'Set Rspamd password',
+  'replicas.compare': 'Compare the data of all nodes now, and rebuild a node that differs',
   'reports.send': 'Send DMARC and TLS reports',
   'share.name': 'Name shared mailbox',
   'share.create': 'Create shared mailbox',

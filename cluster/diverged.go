@@ -1,0 +1,103 @@
+package cluster
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/quorumail/quorumail/store/broken"
+)
+
+// ErrDiverged, given to Config.OnFatal, says that the cluster has committed other entries than this
+// node has. That happens only if a quorum has lost entries, for example because a virtual machine was
+// reverted. hashicorp/raft would replace them in the log and leave them in the state. A Machine
+// returns this error for a snapshot that lacks commands which it has applied.
+var ErrDiverged = errors.New("the cluster has lost changes that this node has applied")
+
+// errCommitted refuses the entries of a leader that may merely be outdated.
+var errCommitted = errors.New("the entries conflict with committed ones")
+
+// committedLog is the part of this node's log that must never change.
+type committedLog struct {
+	n       *Node
+	applied logMark
+	end     uint64
+	// While a snapshot is installed, the log may still have entries that were never committed.
+	installing bool
+}
+
+func (n *Node) committedLog() committedLog {
+	applied := n.appliedMark()
+	return committedLog{n, applied, max(applied.Index, n.raft.CommitIndex(), n.committedAtStart), n.installs.on.Load()}
+}
+
+// contradicts reports whether the committed entry at index has another term.
+func (c committedLog) contradicts(index, term uint64) bool {
+	switch {
+	case index == 0 || index > c.end || broken.On(broken.OverwriteApplied):
+		return false
+	case index == c.applied.Index:
+		return term != c.applied.Term
+	case index < c.applied.Index && term > c.applied.Term:
+		return true
+	}
+	var e raft.Log
+	return !c.installing && c.n.logs.GetLog(index, &e) == nil && e.Term != term
+}
+
+// replaces reports whether e differs from the committed entry at its index. The terms do not always
+// show that: a revert also takes back the vote, so a term can have had two leaders.
+func (c committedLog) replaces(e *raft.Log) bool {
+	var own raft.Log
+	if c.installing || broken.On(broken.OverwriteApplied) || c.n.logs.GetLog(e.Index, &own) != nil {
+		return c.contradicts(e.Index, e.Term)
+	}
+	return own.Term != e.Term || own.Type != e.Type || !bytes.Equal(own.Data, e.Data)
+}
+
+// protectCommitted returns an error for a request that must not reach Raft. If the leader has
+// committed the conflicting entry too, it ends the node.
+func (n *Node) protectCommitted(a *raft.AppendEntriesRequest) error {
+	c := n.committedLog()
+	if a.Term < n.raft.CurrentTerm() { // Raft refuses it
+		return nil
+	}
+	if a.PrevLogEntry <= a.LeaderCommitIndex && c.contradicts(a.PrevLogEntry, a.PrevLogTerm) {
+		return n.diverged(a.PrevLogEntry)
+	}
+	for _, e := range a.Entries {
+		switch {
+		case e.Index > c.end:
+			return nil
+		case !c.replaces(e):
+		case e.Index <= a.LeaderCommitIndex:
+			return n.diverged(e.Index)
+		case c.contradicts(a.PrevLogEntry, a.PrevLogTerm):
+			return nil // Raft refuses it, and the leader goes back to the first conflict
+		default:
+			return errCommitted
+		}
+	}
+	return nil
+}
+
+// checkBarrier keeps a reader from taking this node's entry for the leader's at the same index.
+func (n *Node) checkBarrier(news []byte) error {
+	if len(news) != commitNewsBytes {
+		return nil
+	}
+	index, entryTerm, term := binary.BigEndian.Uint64(news), binary.BigEndian.Uint64(news[8:]), binary.BigEndian.Uint64(news[16:])
+	if n.committedLog().contradicts(index, entryTerm) && term >= n.raft.CurrentTerm() {
+		return n.diverged(index)
+	}
+	return nil
+}
+
+func (n *Node) diverged(index uint64) error {
+	err := fmt.Errorf("%w: the leader has another entry %d", ErrDiverged, index)
+	n.fatal(err)
+	return err
+}
