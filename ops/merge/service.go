@@ -28,9 +28,14 @@ type Node struct {
 	Where string // its address or data directory
 	Source
 	io.Closer
-	// Fork is set for a node that has diverged from this cluster, instead of being a node of an old
-	// site. It is FindFork with that node's state.
-	Fork func(cluster *state.View) (Promotion, error)
+	// Diverged is set for a node that has diverged from this cluster, instead of being a node of an old site.
+	Diverged Diverged
+}
+
+// Diverged is the data of a node that has changes which its cluster has lost.
+type Diverged interface {
+	// Fork is FindFork with the node's state.
+	Fork(ctx context.Context, cluster *state.View) (Promotion, error)
 }
 
 // Config is what a Service needs. All fields are required.
@@ -84,8 +89,8 @@ func (s *Service) Merge(ctx context.Context, r admin.MergeRequest) (admin.MergeR
 	}
 	m := newMerger(s.cfg.Store)
 	switch all := describeAll(ctx, nodes); {
-	case slices.ContainsFunc(nodes, func(n Node) bool { return n.Fork != nil }):
-		err = m.chooseDiverged(all)
+	case slices.ContainsFunc(nodes, func(n Node) bool { return n.Diverged != nil }):
+		err = m.chooseDiverged(ctx, all)
 	case len(known) == 0:
 		err = errNoOldSite
 	default:
@@ -184,7 +189,7 @@ func (m *merger) choose(known []record.Row[Promotion], nodes []described) error 
 }
 
 // chooseDiverged is choose for a node that has diverged. Its log is all there is of its history.
-func (m *merger) chooseDiverged(nodes []described) (err error) {
+func (m *merger) chooseDiverged(ctx context.Context, nodes []described) (err error) {
 	if len(nodes) > 1 {
 		return store.Errorf(store.ErrInvalid, "merge the data directories of diverged nodes one at a time")
 	}
@@ -192,7 +197,7 @@ func (m *merger) chooseDiverged(nodes []described) (err error) {
 	v := m.store.View()
 	defer v.Close()
 	if err = n.err; err == nil {
-		m.promotion, err = n.Fork(v)
+		m.promotion, err = n.Diverged.Fork(ctx, v)
 	}
 	if err != nil {
 		return store.Errorf(store.ErrInvalid, "cannot merge from %s: %v", n.Where, err)

@@ -75,8 +75,9 @@ func (n *node) oldNodes() (nodes []merge.Node) {
 
 func (n *node) openOldDirectory(ctx context.Context, dir string) (merge.Node, error) {
 	old, err := offline.OpenOldNode(ctx, n.cfg, dir, n.version, n.log)
-	if err != nil {
-		return merge.Node{}, err
+	source := merge.Node{Name: dir, Where: dir, Source: old, Closer: old}
+	if offline.CheckNotDiverged(dir, dir) != nil {
+		source.Diverged = old
 	}
-	return merge.Node{Name: dir, Where: dir, Source: old, Closer: old, Fork: old.ForkWith(ctx)}, nil
+	return source, err
 }

@@ -40,16 +40,11 @@ func CheckNotDiverged(dataDir, name string) error {
 	return fmt.Errorf("%s: %s", found.Problem.EN, found.Remedy.EN)
 }
 
-// ForkWith is merge.Node.Fork for the node. It is nil if the node has not diverged.
-func (o *OldNode) ForkWith(ctx context.Context) func(cluster *state.View) (merge.Promotion, error) {
-	if CheckNotDiverged(o.node.cfg.DataDir, "") == nil {
-		return nil
-	}
-	return func(cluster *state.View) (p merge.Promotion, err error) {
-		err = o.withWholeLog(ctx, func(v *state.View) (err error) {
-			p, err = merge.FindFork(v, cluster)
-			return err
-		})
-		return p, err
-	}
+// Fork implements merge.Diverged.
+func (o *OldNode) Fork(ctx context.Context, cluster *state.View) (p merge.Promotion, err error) {
+	err = o.withWholeLog(ctx, func(v *state.View) (err error) {
+		p, err = merge.FindFork(v, cluster)
+		return err
+	})
+	return p, err
 }
