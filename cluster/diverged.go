@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -32,6 +33,20 @@ type committedLog struct {
 func (n *Node) committedLog() committedLog {
 	applied := n.appliedMark()
 	return committedLog{n, applied, max(applied.Index, n.raft.CommitIndex(), n.committedAtStart), n.installs.on.Load()}
+}
+
+// findCommitted finds out up to which index the log is committed. After a crash, that is ahead of the state.
+func (n *Node) findCommitted() {
+	file, written, err := openCommitMark(n.cfg.FS, n.cfg.DataDir)
+	if n.commitMark = file; err != nil {
+		n.cfg.Logger.Warn("failed to open the record of the last committed entry", "pkg", "cluster", "err", err)
+	}
+	for _, m := range []logMark{written, n.book.held(n.cfg.ID)} {
+		var e raft.Log
+		if n.log.GetLog(m.Index, &e) == nil && e.Term == m.Term {
+			n.committedAtStart = max(n.committedAtStart, m.Index)
+		}
+	}
 }
 
 // contradicts reports whether the committed entry at index has another term.
@@ -78,10 +93,31 @@ func (n *Node) protectCommitted(a *raft.AppendEntriesRequest) error {
 		case c.contradicts(a.PrevLogEntry, a.PrevLogTerm):
 			return nil // Raft refuses it, and the leader goes back to the first conflict
 		default:
-			return errCommitted
+			return n.refuseConflict(a.Term, e.Index)
 		}
 	}
 	return nil
+}
+
+// conflict is the first refusal of a leader's entries. Only passRequests uses it.
+type conflict struct {
+	term  uint64
+	since time.Time
+}
+
+// outdatedLeaderBeats is for how many heartbeat timeouts an outdated leader may go on. It steps down after one.
+const outdatedLeaderBeats = 40
+
+// refuseConflict ends the node if the leader stays. It has a quorum then, but may never commit
+// anything while its entries are refused.
+func (n *Node) refuseConflict(term, index uint64) error {
+	if n.conflict.term != term {
+		n.conflict = conflict{term, time.Now()}
+	}
+	if time.Since(n.conflict.since) > outdatedLeaderBeats*n.cfg.Heartbeat {
+		return n.diverged(index)
+	}
+	return errCommitted
 }
 
 // checkBarrier keeps a reader from taking this node's entry for the leader's at the same index.

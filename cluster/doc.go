@@ -36,7 +36,8 @@
 // proposal that Raft holds when it is shut down may leave one behind that waits for Raft's word.
 // On the leader, one more writes each batch of entries while the followers write it (leaderwrite.go).
 //
-// Disk: <data>/addresses.json is the book of addresses and of those entries, which may be lost. <data>/raft holds the log, term and vote (see raftlog), a
+// Disk: <data>/addresses.json is the book of addresses and of those entries, which may be lost, as may <data>/committed (commitmark.go).
+// <data>/raft holds the log, term and vote (see raftlog), a
 // pushed snapshot while it arrives (incoming), the progress of a pulled one (transfer.json), and install.json while either replaces the state.
 // The Machine keeps its own state,
 // which is Raft's snapshot.

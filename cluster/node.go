@@ -96,7 +96,9 @@ type Node struct {
 	views     views
 	pull      snapshotPull
 
-	committedAtStart uint64                  // see findCommitted
+	committedAtStart uint64 // see findCommitted
+	commitMark       commitMark
+	conflict         conflict
 	lastApplied      atomic.Pointer[logMark] // the Machine may be too busy to tell
 
 	announcements  *announcements
@@ -146,7 +148,6 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 		n.log.Close()
 		return nil, err
 	}
-	n.committedAtStart = n.findCommitted()
 	n.noteMachine()
 	if cfg.Before != nil {
 		if err := cfg.Before(n); err != nil {
@@ -154,7 +155,9 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 			return nil, err
 		}
 	}
+	n.findCommitted()
 	if err := n.startRaft(dir); err != nil {
+		n.commitMark.close()
 		n.cancel()
 		n.trans.Close()
 		n.log.Close()
@@ -304,6 +307,7 @@ func (n *Node) Close() error {
 	n.cfg.Port.Wait() // whoever comes in asks the state, which is closed next
 	n.wg.Wait()
 	n.views.drop(func(*view) bool { return true })
+	n.commitMark.close()
 	_ = n.leaderWrites.await() // OnFatal has been told of a failure
 	return errors.Join(err, n.log.Close())
 }

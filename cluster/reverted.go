@@ -61,16 +61,6 @@ func (n *Node) Reverted() bool {
 	return n.logEnd().before(held) && !broken.On(broken.RevertedVotes)
 }
 
-// findCommitted returns the index up to which the log is known to be committed. After a power loss,
-// that can be far ahead of the state.
-func (n *Node) findCommitted() uint64 {
-	var e raft.Log
-	if held := n.book.held(n.cfg.ID); n.log.GetLog(held.Index, &e) == nil && e.Term == held.Term {
-		return held.Index
-	}
-	return 0
-}
-
 // noteAcknowledged remembers the newest committed entry of a request that a member has accepted.
 func (n *Node) noteAcknowledged(id raft.ServerID, req *raft.AppendEntriesRequest) {
 	if req.PrevLogEntry > req.LeaderCommitIndex {

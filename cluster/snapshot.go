@@ -21,12 +21,13 @@ func (f fsm) ApplyBatch(logs []*raft.Log) []any {
 	for i, l := range logs {
 		entries[i] = entryOf(l)
 	}
+	last := logMark{entries[len(entries)-1].Term, entries[len(entries)-1].Index}
+	f.n.commitMark.write(last) // first, because the Machine answers clients
 	if err := f.n.cfg.Machine.Apply(entries); err != nil {
-		f.n.fatal(fmt.Errorf("apply entries %d to %d: %w", entries[0].Index, entries[len(entries)-1].Index, err))
+		f.n.fatal(fmt.Errorf("apply entries %d to %d: %w", entries[0].Index, last.Index, err))
 		select {} // the process ends; nothing may be applied after this
 	}
-	last := entries[len(entries)-1]
-	f.n.noteApplied(logMark{last.Term, last.Index})
+	f.n.noteApplied(last)
 	return make([]any, len(logs))
 }
 

@@ -100,7 +100,7 @@ func TestMailtoLinkAndNewIdentity(t *testing.T) {
 	p.goTo("")
 	p.click(".thread a", "Order")
 	p.wait("rig.find('.message iframe[style]') && !rig.mail('write').querySelector('a').focus()")
-	p.keys(kb.Enter)
+	p.pressEnter()
 	p.inComposer("Compose options", "")
 	p.click("button", "Switch to plain text")
 	p.choose("From", identities[1]["id"].(string))

@@ -99,6 +99,14 @@ func (p *page) keys(keys string, modifiers ...kb.Modifier) {
 	p.do(chromedp.KeyEvent(keys, chromedp.KeyModifiers(modifiers...)))
 }
 
+// pressEnter sends the key and its character as one event, as a keyboard does. keys sends two, so if
+// the first one opens an editor in time, the second types a line break into it.
+func (p *page) pressEnter() {
+	p.t.Helper()
+	p.cdp("Input.dispatchKeyEvent", object{"type": "keyDown", "key": "Enter", "code": "Enter", "windowsVirtualKeyCode": 13, "text": "\r"})
+	p.cdp("Input.dispatchKeyEvent", object{"type": "keyUp", "key": "Enter", "code": "Enter", "windowsVirtualKeyCode": 13})
+}
+
 // goTo goes to a place without loading the page again.
 func (p *page) goTo(place string) { p.eval("location.hash = " + js("#/"+place)) }
 
