@@ -74,9 +74,25 @@ func (n *Node) screen(rpc raft.RPC) error {
 		return err
 	}
 	if a, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+		if err := n.checkOneLeader(a); err != nil {
+			return err
+		}
 		return n.protectCommitted(a)
 	}
 	return n.checkVoteRequest(rpc.Command)
+}
+
+// SetHeartbeatHandler implements raft.Transport. Heartbeats bypass passRequests.
+func (t boundTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
+	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
+		if a, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+			if err := t.n.checkOneLeader(a); err != nil {
+				rpc.Respond(nil, err)
+				return
+			}
+		}
+		handle(rpc)
+	})
 }
 
 // hold keeps a request with entries back for a moment, so that another node has what is committed before this one, which is far behind, and can lead

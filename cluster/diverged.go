@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -99,10 +100,36 @@ func (n *Node) protectCommitted(a *raft.AppendEntriesRequest) error {
 	return nil
 }
 
-// conflict is the first refusal of a leader's entries. Only passRequests uses it.
-type conflict struct {
-	term  uint64
-	since time.Time
+// conflicts is what this node remembers of leaders that it may have to refuse.
+type conflicts struct {
+	mu          sync.Mutex
+	term        uint64    // the newest one in which a leader was heard; guarded by mu
+	leader      string    // the first one of that term; guarded by mu
+	refusedTerm uint64    // guarded by mu
+	refusedAt   time.Time // the first refusal in that term; guarded by mu
+}
+
+// checkOneLeader refuses a second leader of a term, which only a revert can cause. The quorum thus stays
+// with its leader, and the other one steps down and finds that it has diverged.
+func (n *Node) checkOneLeader(a *raft.AppendEntriesRequest) error {
+	if a.Term < n.raft.CurrentTerm() || broken.On(broken.OverwriteApplied) {
+		return nil
+	}
+	// Whoever is the leader after the term was read, and before it is read again, leads that term.
+	if a.Term == n.raft.CurrentTerm() && n.IsLeader() && a.Term == n.raft.CurrentTerm() {
+		return errCommitted
+	}
+	c := &n.conflicts
+	c.mu.Lock()
+	if a.Term > c.term {
+		c.term, c.leader = a.Term, string(a.ID)
+	}
+	second := a.Term == c.term && c.leader != string(a.ID)
+	c.mu.Unlock()
+	if second {
+		return n.refuseConflict(a.Term, n.appliedMark().Index)
+	}
+	return nil
 }
 
 // outdatedLeaderBeats is for how many heartbeat timeouts an outdated leader may go on. It steps down after one.
@@ -111,10 +138,14 @@ const outdatedLeaderBeats = 40
 // refuseConflict ends the node if the leader stays. It has a quorum then, but may never commit
 // anything while its entries are refused.
 func (n *Node) refuseConflict(term, index uint64) error {
-	if n.conflict.term != term {
-		n.conflict = conflict{term, time.Now()}
+	c := &n.conflicts
+	c.mu.Lock()
+	if c.refusedTerm != term {
+		c.refusedTerm, c.refusedAt = term, time.Now()
 	}
-	if time.Since(n.conflict.since) > outdatedLeaderBeats*n.cfg.Heartbeat {
+	lasted := time.Since(c.refusedAt)
+	c.mu.Unlock()
+	if lasted > outdatedLeaderBeats*n.cfg.Heartbeat {
 		return n.diverged(index)
 	}
 	return errCommitted

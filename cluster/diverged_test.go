@@ -51,7 +51,7 @@ func TestLeaderThatKeepsContradictingCommittedEntriesEndsTheNode(t *testing.T) {
 	if err := judge.protectCommitted(theirs); !errors.Is(err, errCommitted) || fatal != nil {
 		t.Errorf("at first: %v, %v", err, fatal)
 	}
-	judge.conflict.since = time.Now().Add(-2 * outdatedLeaderBeats * n.cfg.Heartbeat)
+	judge.conflicts.refusedAt = time.Now().Add(-2 * outdatedLeaderBeats * n.cfg.Heartbeat)
 	if err := judge.protectCommitted(theirs); !errors.Is(err, ErrDiverged) || fatal == nil {
 		t.Errorf("later: %v, %v", err, fatal)
 	}

@@ -98,7 +98,7 @@ type Node struct {
 
 	committedAtStart uint64 // see findCommitted
 	commitMark       commitMark
-	conflict         conflict
+	conflicts        conflicts
 	lastApplied      atomic.Pointer[logMark] // the Machine may be too busy to tell
 
 	announcements  *announcements

@@ -169,7 +169,7 @@ func TestDivergedNodeStopsAndItsMailIsMerged(t *testing.T) {
 	c.awaitSubjects(t, "common", 0, 1, 2)
 	c.takeDown(behind, syscall.SIGKILL)
 	c.deliverSubjects(t, reverted, "earlier")
-	revert := c.snapshotDisk(t, reverted)
+	revert := c.snapshotDisk(t, reverted) // if this costs the leader its term, the new leader gets the same one
 	c.deliverSubjects(t, leader, "lost1", "lost2")
 	old, _ := c.statusOf(leader)
 	c.takeDown(leader, syscall.SIGSTOP)
