@@ -193,7 +193,7 @@ func (t boundTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r
 
 // RequestVote asks for a vote.
 func (t boundTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, req *raft.RequestVoteRequest, res *raft.RequestVoteResponse) error {
-	if err := t.n.mayAskForVote(id, logMark{req.LastLogTerm, req.LastLogIndex}); err != nil {
+	if err := t.n.mayAskForVote(id, logMark{req.LastLogTerm, req.LastLogIndex}, true); err != nil {
 		return err
 	}
 	return t.NetworkTransport.RequestVote(id, bindAddress(id, to), req, res)
@@ -204,7 +204,7 @@ func (t boundTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 	if err := t.n.letsOthersLead(); err != nil {
 		return err
 	}
-	if err := t.n.mayAskForVote(id, logMark{req.LastLogTerm, req.LastLogIndex}); err != nil {
+	if err := t.n.mayAskForVote(id, logMark{req.LastLogTerm, req.LastLogIndex}, false); err != nil {
 		return err
 	}
 	return t.NetworkTransport.RequestPreVote(id, bindAddress(id, to), req, res)

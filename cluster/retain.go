@@ -17,7 +17,7 @@ import (
 type retention struct {
 	mu      sync.Mutex
 	sending []*retained                  // guarded by mu
-	members map[raft.ServerID]catchingUp // who has installed a checkpoint, and is behind still; guarded by mu
+	members map[raft.ServerID]catchingUp // who has installed a checkpoint, and has taken entries since; guarded by mu
 	offsite map[ServerID]offsiteNeed     // guarded by mu
 	// transfers are what other nodes have asked for; see keepForTransfers. Guarded by mu.
 	transfers map[ServerID]catchingUp
@@ -28,10 +28,16 @@ type retention struct {
 type catchingUp struct {
 	index uint64
 	heard time.Time
+	// caughtUp is set once the member has reached the commit index.
+	caughtUp bool
 }
 
 // retainSilent is how long entries are kept for a member that takes none. It is enough for a restart.
 const retainSilent = 2 * time.Minute
+
+// retainFollowing replaces retainSilent for a member that has caught up. Its round trip may be longer than
+// the trailing entries last, and it would then need one snapshot after another.
+const retainFollowing = time.Second
 
 // retained is a checkpoint that is being sent.
 type retained struct {
@@ -75,7 +81,7 @@ func (r *retention) asked(id ServerID, index uint64) {
 	if r.transfers == nil {
 		r.transfers = map[ServerID]catchingUp{}
 	}
-	r.transfers[id] = catchingUp{index, time.Now()}
+	r.transfers[id] = catchingUp{index: index, heard: time.Now()}
 }
 
 func (r *retention) installed(id raft.ServerID, index uint64) {
@@ -84,19 +90,16 @@ func (r *retention) installed(id raft.ServerID, index uint64) {
 	if r.members == nil {
 		r.members = map[raft.ServerID]catchingUp{}
 	}
-	r.members[id] = catchingUp{index, time.Now()}
+	r.members[id] = catchingUp{index: index, heard: time.Now()}
 }
 
 // appended is told of each request that a member took, heartbeats aside.
 func (r *retention) appended(id raft.ServerID, req *raft.AppendEntriesRequest) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if _, behind := r.members[id]; !behind {
-		return
-	}
-	index := req.PrevLogEntry + uint64(len(req.Entries))
-	if r.members[id] = (catchingUp{index, time.Now()}); index >= req.LeaderCommitIndex {
-		delete(r.members, id)
+	if m, known := r.members[id]; known {
+		index := req.PrevLogEntry + uint64(len(req.Entries))
+		r.members[id] = catchingUp{index, time.Now(), m.caughtUp || index >= req.LeaderCommitIndex}
 	}
 }
 
@@ -113,9 +116,10 @@ func (r *retention) removable(last, oldest uint64) uint64 {
 		keep(c.index)
 	}
 	for id, m := range r.members {
-		if time.Since(m.heard) > retainSilent {
+		switch silent := time.Since(m.heard); {
+		case silent > retainSilent:
 			delete(r.members, id)
-		} else {
+		case !m.caughtUp || silent <= retainFollowing && r.freeing.Load() == 0:
 			keep(m.index)
 		}
 	}

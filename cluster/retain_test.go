@@ -28,6 +28,8 @@ func TestEntriesAreKeptOnlyWhileSomebodyNeedsThem(t *testing.T) {
 		r.appended("b", &raft.AppendEntriesRequest{PrevLogEntry: 5, LeaderCommitIndex: 1000})
 		expect("its receiver comes forward", 1, 199)
 		r.appended("a", &raft.AppendEntriesRequest{PrevLogEntry: 200, LeaderCommitIndex: 200})
+		expect("it is following", 1, 199)
+		time.Sleep(2 * retainFollowing) // the bubble's clock
 		expect("it has caught up", 1, 900)
 		r.installed("a", 300)
 		time.Sleep(retainSilent + time.Second) // the bubble's clock

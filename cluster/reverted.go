@@ -121,12 +121,13 @@ func (n *Node) checkVoteRequest(command any) error {
 	return nil
 }
 
-// mayAskForVote first makes sure that this node and the voter have exchanged their marks.
-func (n *Node) mayAskForVote(voter raft.ServerID, end logMark) error {
+// mayAskForVote first makes sure that this node and the voter have exchanged their marks. For a
+// binding vote, a recent exchange is not enough: the voter may have been reverted since.
+func (n *Node) mayAskForVote(voter raft.ServerID, end logMark, binding bool) error {
 	if n.leaderWrites.raft.Load() == nil {
 		return errors.New("this node is still starting")
 	}
-	if id := ServerID(voter); !n.lastGreeting(id).recent() {
+	if id := ServerID(voter); binding || !n.lastGreeting(id).recent() {
 		if trouble := n.meet(id).with.Trouble; trouble != "" {
 			return errors.New(trouble)
 		}

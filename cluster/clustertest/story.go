@@ -40,6 +40,7 @@ var Update = flag.Bool("update", false, "write the outcomes of the stories into 
 //	block FROM... -> TO... [only=PROTO]   no traffic in this direction
 //	heal                         all traffic
 //	slow [delay=D] [jitter=D] [rate=BYTES] [reset=PERCENT]
+//	distant NODE... delay=D
 //	crash [keep=PERCENT] NODE... power lost; of what was not synced, this much stays
 //	kill NODE...                 the process ends at once, its disk stays
 //	restart NODE... [OPTIONS]
@@ -259,6 +260,13 @@ var verbs = map[string]func(c *Cluster, a *args) string{
 	"heal":      func(c *Cluster, _ *args) string { c.net.Heal(); return "ok" },
 	"slow": func(c *Cluster, a *args) string {
 		c.net.Slow(a.duration("delay", 0), a.duration("jitter", 0), int64(a.setNumber("rate", 0)), float64(a.setNumber("reset", 0)))
+		return "ok"
+	},
+	"distant": func(c *Cluster, a *args) string {
+		delay := a.duration("delay", 0)
+		for _, name := range a.words {
+			c.net.SlowNode(name, delay, 0)
+		}
 		return "ok"
 	},
 	"crash": func(c *Cluster, a *args) string { c.Crash(a.setNumber("keep", 0), a.words...); return "ok" },

@@ -50,6 +50,19 @@ func (v *Volume) Kill() {
 	v.root = v.root.clone(map[*inode]*inode{})
 }
 
+// Snapshot returns a function that takes the volume back to its present content, as a hypervisor does.
+// That function detaches all mounts.
+func (v *Volume) Snapshot() (revert func()) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	saved := v.root.clone(map[*inode]*inode{})
+	return func() {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		v.root = saved.clone(map[*inode]*inode{})
+	}
+}
+
 // PowerLoss detaches all mounts and discards unsynced changes. Each unsynced block and each unsynced
 // name survives with a probability of keepPercent.
 func (v *Volume) PowerLoss(keepPercent int, rng *rand.Rand) {
