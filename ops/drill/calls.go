@@ -155,11 +155,22 @@ type sampled struct {
 }
 
 func (s *Service) sample(ctx context.Context, _ request) (out sampled, err error) {
-	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
+	ctx, cancel := task.WithStallTimeout(ctx, sampleTimeout)
 	defer cancel()
-	if out.Sample, err = s.cfg.Sample(ctx, sampleMessages); err != nil {
-		reason := reasonOf(err)
-		out.Error, out.TryOther = &reason, errors.Is(err, store.ErrUnavailable)
+	// A read from a dead network share cannot be interrupted, so the goroutine may be left behind.
+	done := make(chan sampled, 1)
+	go func() { done <- sampledOf(s.cfg.Sample(ctx, sampleMessages)) }()
+	select {
+	case out = <-done:
+		return out, nil
+	case <-ctx.Done():
+		return sampledOf(health.DrillSample{}, ctx.Err()), nil
 	}
-	return out, nil
+}
+
+func sampledOf(sample health.DrillSample, err error) (out sampled) {
+	if out.Sample = sample; err != nil {
+		out.Error, out.TryOther = new(reasonOf(err)), errors.Is(err, store.ErrUnavailable)
+	}
+	return out
 }

@@ -22,6 +22,7 @@ const (
 	stepTimeout = 30 * time.Second
 	// clientTimeout is how long the client of an attended drill may be silent.
 	clientTimeout = 10 * time.Second
+	// sampleTimeout is how long restoring a sample may make no progress. It reads the backup's whole state.
 	sampleTimeout = 15 * time.Minute
 	// maxReasonBytes bounds a stored reason, which can quote other programs.
 	maxReasonBytes = 2000
@@ -292,8 +293,6 @@ var errFetching = errors.New("the node lacks some bodies")
 
 // restoreSample asks the nodes in turn, because a backup in a directory may be on only one of them.
 func (r *run) restoreSample(ctx context.Context, nodes []member) error {
-	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
-	defer cancel()
 	var reason health.Text
 	for _, n := range nodes {
 		res, err := call[sampled](ctx, r.service, n.ID, methodSample, request{Drill: r.id})

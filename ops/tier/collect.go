@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -70,7 +71,7 @@ func (j *job) deleteObject(ctx context.Context, name string) error {
 }
 
 func (j *job) listPacks(ctx context.Context) (map[string]int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	ctx, cancel := task.WithStallTimeout(ctx, listTimeout)
 	defer cancel()
 	sizes, err := j.bucket.List(ctx, packsDir)
 	maps.DeleteFunc(sizes, func(name string, _ int64) bool { _, ours := epochOf(name); return !ours })

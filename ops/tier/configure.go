@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/ops/health"
@@ -25,6 +26,7 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
+// configureTimeout is how long a change of the target may make no progress. It may list every pack.
 const configureTimeout = time.Minute
 
 var errExpiring = i18n.Errorf(store.ErrInvalid, "tier.expiring", "a lifecycle rule of the bucket deletes objects at this location, which would destroy mail: remove the rule first")
@@ -51,7 +53,7 @@ func (s *Service) setTarget(ctx context.Context, op *storepb.SetTier) error {
 
 // Set switches tiering on, or changes the location or the credentials.
 func (s *Service) Set(ctx context.Context, r admin.TierRequest) (admin.Tier, error) {
-	ctx, cancel := context.WithTimeout(ctx, configureTimeout)
+	ctx, cancel := task.WithStallTimeout(ctx, configureTimeout)
 	defer cancel()
 	now, err := s.current(ctx)
 	if err != nil {
@@ -92,7 +94,7 @@ func (s *Service) targetOf(r admin.TierRequest) (*storepb.TierTarget, error) {
 
 // Adopt makes this cluster the owner of the configured location.
 func (s *Service) Adopt(ctx context.Context, _ admin.Empty) (admin.Tier, error) {
-	ctx, cancel := context.WithTimeout(ctx, configureTimeout)
+	ctx, cancel := task.WithStallTimeout(ctx, configureTimeout)
 	defer cancel()
 	now, err := s.current(ctx)
 	if err != nil {

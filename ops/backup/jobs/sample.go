@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/backup/repository"
@@ -110,6 +111,7 @@ func chooseSample(ctx context.Context, from backup.Reader, scratch string, n int
 		slices.Sort(deleted)
 		seen := 0
 		if err := v.EachBody(func(id store.BodyID, email store.EmailID) error {
+			task.Progress(ctx)
 			if _, skip := slices.BinarySearch(deleted, email); skip {
 				return nil
 			}

@@ -26,7 +26,7 @@ const (
 	checkPause    = 100
 	maxCheckPause = time.Hour
 
-	// checkTimeout is how long a check may take before the target counts as unreadable.
+	// checkTimeout is how long a check may make no progress before the target counts as unreadable.
 	checkTimeout = 5 * time.Minute
 	// checkWait is how long a command waits for a check.
 	checkWait = 10 * time.Second
@@ -237,7 +237,7 @@ func (s *Service) forgetRemovedNodes(r *record) error {
 // within runs read, and gives up when ctx ends or after checkTimeout. A system call on a dead network
 // share cannot be interrupted, so the goroutine is left behind. The token keeps it to one goroutine.
 func within[T any](ctx context.Context, token chan struct{}, read func(context.Context) T) (result T, ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	ctx, cancel := task.WithStallTimeout(ctx, checkTimeout)
 	defer cancel()
 	select {
 	case token <- struct{}{}:

@@ -15,6 +15,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -90,6 +91,7 @@ func (b *bucket) List(ctx context.Context, dir string) (map[string]int64, error)
 			if o.Err != nil {
 				return o.Err
 			}
+			task.Progress(ctx)
 			if name := strings.TrimPrefix(o.Key, b.prefix); name != dir { // consoles make an object that stands for the folder
 				sizes[name] = o.Size
 			}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
@@ -45,21 +46,36 @@ func writeFile(path string, content io.Reader) error {
 	return durable.Rename(file.Name(), path)
 }
 
-func (f folder) Get(_ context.Context, name string) (io.ReadCloser, error) {
+func (f folder) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	file, err := os.Open(f.path(name))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, store.Errorf(store.ErrNotFound, "backup object %s does not exist", name)
 	}
-	return file, err
+	if err != nil {
+		return nil, err
+	}
+	return progressFile{file, ctx}, nil
 }
 
-func (f folder) List(_ context.Context, dir string) (map[string]int64, error) {
+// progressFile reports each read to task.Progress.
+type progressFile struct {
+	io.ReadCloser
+	ctx context.Context // is stored because Read cannot take one
+}
+
+func (f progressFile) Read(p []byte) (int, error) {
+	task.Progress(f.ctx)
+	return f.ReadCloser.Read(p)
+}
+
+func (f folder) List(ctx context.Context, dir string) (map[string]int64, error) {
 	entries, err := os.ReadDir(f.path(dir))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 	sizes := map[string]int64{}
 	for _, e := range entries {
+		task.Progress(ctx)
 		if info, err := e.Info(); err == nil {
 			sizes[dir+e.Name()] = info.Size()
 		} else if !errors.Is(err, os.ErrNotExist) {

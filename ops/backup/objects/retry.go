@@ -145,6 +145,9 @@ func (d *download) Read(p []byte) (n int, err error) {
 		}
 		n, err = d.readBody(p)
 		d.offset += int64(n)
+		if n > 0 {
+			task.Progress(d.ctx)
+		}
 		if err == io.EOF && d.offset >= d.size {
 			d.size = d.offset
 			return nil
