@@ -129,13 +129,15 @@ SIM_FLAGS = -test.timeout 0 -sim.shapes '$(SHAPES)' -sim.tier=$(if $(TIER),true,
 
 sim: ## simulate clusters under faults for TIME (5m), or run SEEDS such as 1-5000; also SHAPES, TIER, REPEAT and JOBS
 	@.ci/tools go
-	@go test -c -vet=off -ldflags=-w -o bin/sim ./ops/node
+	@.ci/sim-overlay bin/sim-overlay
+	@go test -c -vet=off -ldflags=-w -overlay bin/sim-overlay/overlay.json -o bin/sim ./ops/node
 	@bin/sim -test.run '^TestSimulator$$' $(SIM_FLAGS) -sim.seeds $(or $(SEEDS),random) -sim.time $(or $(TIME),$(if $(SEEDS),0,5m)) \
 		-sim.repeat $(or $(REPEAT),1) -sim.jobs $(or $(JOBS),$(CORES))
 
 sim-bites: ## show that the simulator catches each broken build and each past snapshot and truncation fault, or only BITE
 	@.ci/tools go
-	@go test -c -vet=off -ldflags=-w -tags broken -o bin/sim-broken ./ops/node
+	@.ci/sim-overlay bin/sim-overlay
+	@go test -c -vet=off -ldflags=-w -overlay bin/sim-overlay/overlay.json -tags broken -o bin/sim-broken ./ops/node
 	@bin/sim-broken -test.run '^TestSimulatorCatchesBrokenBuilds$$/$(BITE)' $(SIM_FLAGS) -sim.seeds $(or $(SEEDS),1-2000) -sim.bites -sim.repeat $(or $(REPEAT),5)
 
 # SHAPE chooses the cluster of the next three targets, and TIME how long they inject faults. The

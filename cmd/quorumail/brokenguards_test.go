@@ -15,6 +15,8 @@ import (
 // TestMissingGuardsAreNoticed runs the test of each guard against a server that lacks the guard.
 func TestMissingGuardsAreNoticed(t *testing.T) {
 	tests := map[broken.Switch]struct{ name, says string }{
+		broken.Admission:        {"../../store/replica TestBulkCommandStaysOutOfTheLogWhileTheBudgetIsInUse", "it entered the log"},
+		broken.BehindIsLost:     {"../../store/replica TestCommittedCommandOutlastsAStalledApplyAndALostQuorum", "taken for a lost quorum"},
 		broken.DiskGuard:        {"TestLowDiskRefusesGrowthAndAllowsTheRest", "a new event: status 201"},
 		broken.StartReserve:     {"TestNodeStartsOnACompletelyFullDisk", "restart n1"},
 		broken.OverwriteApplied: {"TestDivergedNodeStopsAndItsMailIsMerged", "the diverged node applies"},
@@ -30,6 +32,9 @@ func TestMissingGuardsAreNoticed(t *testing.T) {
 			t.Parallel()
 			test := tests[off]
 			child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+test.name+"$", "-test.timeout=2m")
+			if pkg, name, elsewhere := strings.Cut(test.name, " "); elsewhere {
+				child = exec.CommandContext(t.Context(), "go", "test", "-tags=broken", "-count=1", "-timeout=5m", "-run=^"+name+"$", pkg)
+			}
 			child.Env = append(os.Environ(), "QUORUMAIL_BROKEN="+string(off), "QUORUMAIL_BINARY="+bin)
 			if out, err := child.CombinedOutput(); err == nil || test.says == "" || !strings.Contains(string(out), test.says) {
 				t.Errorf("%s does not notice it: %v\n%.3000s", test.name, err, out)

@@ -56,7 +56,7 @@ func (n *node) openCluster(ctx context.Context, creds identity.Credentials, j *j
 	entries := uint64(n.cfg.Raft.SnapshotEntries)
 	_, err = cluster.Open(ctx, tuned(n.platform, cluster.Config{ID: n.id.ID, DataDir: n.cfg.DataDir, Advertise: n.cfg.Cluster.Advertise, Start: n.id.Starts,
 		Machine: machine.Of(n.machine), Port: port, LogStore: n.cfg.Raft.LogStore, Heartbeat: n.cfg.Raft.Heartbeat, Logger: n.log, OnFatal: n.fatal,
-		SnapshotEntries: entries, TrailingEntries: 4 * entries, FS: n.platform.fs, Refuse: n.roster.RejectRemoved,
+		SnapshotEntries: entries, TrailingEntries: 4 * entries, FS: n.storeFS(), Refuse: n.roster.RejectRemoved,
 		MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes, LogBytes: n.footprint().logBytes, SegmentBytes: n.footprint().logSegmentBytes,
 		IsWitness: n.roster.IsWitness, Resting: func() []cluster.ServerID { return n.maintenance.Drained() },
 		Join: func(ctx context.Context, from net.Addr, req []byte) ([]byte, error) {

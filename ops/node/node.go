@@ -150,6 +150,7 @@ type node struct {
 	// Created after the cluster is open.
 	successor    *succession.Successor
 	space        *space.Service
+	reserve      *space.Reserve
 	texts        *textindex.Index // nil: searches read every message
 	resolver     *dns.Client
 	office       *office.Resolver
@@ -191,7 +192,7 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 		return err
 	}
 	defer release()
-	if err := errors.Join(offline.CheckNotDiverged(cfg.DataDir, cfg.Name), space.MakeRoomToStart(cfg.DataDir, h.log)); err != nil {
+	if err := errors.Join(offline.CheckNotDiverged(cfg.DataDir, cfg.Name), space.MakeRoomToStart(cfg.DataDir, h.freeBytes, h.log)); err != nil {
 		return err
 	}
 	h.supervisor = supervisor.Start(ctx, h.log)
@@ -254,6 +255,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	n.startSuccession(background, &parts)
 	parts.Start(background, "replica", n.replica.Run)
 	parts.Start(background, "disk space", n.space.Run)
+	parts.Start(background, "disk reserve", n.reserve.Run)
 	parts.Start(background, "replica comparison", n.comparer.Run)
 	parts.Start(background, "receipts", n.runReceipts)
 	parts.Start(background, "search index", n.runTexts)

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"slices"
@@ -48,7 +49,7 @@ func TestSimulator(t *testing.T) {
 		t.Fatal(err)
 	}
 	if *simChild {
-		runSeed(t, newSimPlan(first, shapes).mayTier(*simTier))
+		runSeed(t, newSimPlan(first, shapes).mayTier(*simTier).withFeatures())
 		return
 	}
 	var started, failed atomic.Uint64
@@ -121,13 +122,24 @@ func runSeed(t *testing.T, plan simPlan) {
 	go watchClock(&progress)
 	simulate(t, plan, func(s *sim) {
 		s.background.Go(func() {
-			for s.sleep(time.Second) {
+			for s.sleep(time.Second + 1) { // the odd nanosecond avoids the moments at which others wake
 				progress.Add(1)
+				collectWhileIdle()
 			}
 		})
 		s.runEpisodes()
 		s.note(lineCheck, "passed: %d messages acknowledged, %d refused, %d unknown", s.ledger.count(acknowledged), s.ledger.count(refused), s.ledger.count(unknown))
 	})
+}
+
+// collectWhileIdle collects the garbage at a moment when no other goroutine runs. A collection at any
+// other moment would change their order.
+func collectWhileIdle() {
+	const limitBytes = 300 << 20
+	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	if metrics.Read(heap); heap[0].Value.Uint64() > limitBytes {
+		runtime.GC()
+	}
 }
 
 // watchClock ends the process when the fake clock stands still: it does while a goroutine spins or
@@ -136,6 +148,7 @@ func runSeed(t *testing.T, plan simPlan) {
 func watchClock(progress *atomic.Int64) {
 	busy := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/goroutines/not-in-go:goroutines"}}
 	last, since, blocked := int64(-1), time.Duration(0), 0
+	time.Sleep(30 * time.Second) // most seeds have ended by then; waking up changes the order of their goroutines
 	for range time.Tick(time.Second) {
 		metrics.Read(busy)
 		if blocked++; busy[0].Value.Uint64()+busy[1].Value.Uint64() > 0 {
@@ -157,7 +170,7 @@ func cpuTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// runChild runs a seed in a new process, and returns its history if it fails.
+// runChild runs a seed in a new process, and returns its history.
 func runChild(t *testing.T, seed uint64, env ...string) (history []byte, failed bool) {
 	dir, err := os.MkdirTemp(scratchDir(), "quorumail-sim")
 	if err != nil {
@@ -166,14 +179,14 @@ func runChild(t *testing.T, seed uint64, env ...string) (history []byte, failed 
 	defer os.RemoveAll(dir)
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestSimulator$", "-test.v", "-sim.child", fmt.Sprint("-sim.seeds=", seed), "-sim.shapes="+*simOnly,
 		fmt.Sprint("-sim.tier=", *simTier))
-	// One thread, few garbage collections and a fixed seed for Raft's timeouts make runs more alike.
+	// One thread, no concurrent garbage collection and a fixed seed for Raft's timeouts let a run repeat.
 	// Post-quantum key exchange would only cost time.
-	cmd.Env = slices.Concat(os.Environ(), env, []string{"TMPDIR=" + dir, "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=400MiB", "GODEBUG=randautoseed=0,asyncpreemptoff=1,tlsmlkem=0"})
+	cmd.Env = slices.Concat(os.Environ(), env, []string{"TMPDIR=" + dir, "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=1GiB", "GODEBUG=randautoseed=0,asyncpreemptoff=1,tlsmlkem=0"})
 	history, err = cmd.CombinedOutput()
 	if err != nil {
 		return fmt.Appendf(history, "%v\n", err), true
 	}
-	return nil, false
+	return history, false
 }
 
 // scratchDir prefers memory, because nodes fsync their few real files.
@@ -186,9 +199,10 @@ func scratchDir() string {
 
 // reportSeed runs a seed as often as the flags say, and reports whether it always passed.
 func reportSeed(t *testing.T, seed uint64) bool {
-	failures := 0
+	failures, distinct := 0, map[string]bool{}
 	for range *simRepeat {
 		history, failed := runChild(t, seed)
+		distinct[strings.Join(eventLine.FindAllString(string(history), -1), "")] = true
 		if !failed {
 			continue
 		}
@@ -198,13 +212,13 @@ func reportSeed(t *testing.T, seed uint64) bool {
 		}
 	}
 	if *simRepeat > 1 {
-		fmt.Printf("seed %d failed in %d of %d runs\n", seed, failures, *simRepeat)
+		fmt.Printf("seed %d failed in %d of %d runs, which had %d different histories\n", seed, failures, *simRepeat, len(distinct))
 	}
 	return failures == 0
 }
 
 func repeatCommand(seed uint64) string {
-	command := fmt.Sprintf("make sim SEEDS=%d REPEAT=10", seed)
+	command := fmt.Sprintf("make sim SEEDS=%d", seed)
 	if *simOnly != "" {
 		command += " SHAPES=" + *simOnly
 	}
@@ -226,6 +240,7 @@ func saveHistory(seed uint64, history []byte) (note string) {
 }
 
 var (
+	eventLine   = regexp.MustCompile(`(?m)^ *[\d.]+ (` + lineClient + `|` + lineNode + `|` + lineCheck + `) [^/\n]*`) // up to a path
 	detailLine  = regexp.MustCompile(`^ *[\d.]+ (` + lineClient + `|` + lineLog + `) `)
 	failureLine = regexp.MustCompile(`^ *[\d.]+ ` + lineViolation + ` |^panic: |^fatal error: `)
 	messageName = regexp.MustCompile(`\bm\d+\b`)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -50,14 +51,14 @@ type simBucket struct {
 	fault     bucketFault
 	trapAt    tierStep
 	trap      func(*simProcess) // nil: none
-	held      map[store.BodyID]bool
+	held      map[store.BodyID]tieredSpan
 	backup    map[store.BodyID][]byte
 	noBackup  bool
 }
 
 func newSimBucket() *simBucket {
 	return &simBucket{objects: map[string][]byte{}, destroyed: map[string]bool{}, failing: map[string]bool{}, stranded: map[string]bool{},
-		held: map[store.BodyID]bool{}, backup: map[store.BodyID][]byte{}}
+		held: map[store.BodyID]tieredSpan{}, backup: map[store.BodyID][]byte{}}
 }
 
 func (b *simBucket) locked(f func()) {
@@ -68,8 +69,22 @@ func (b *simBucket) locked(f func()) {
 
 func (b *simBucket) heal() { b.locked(func() { b.fault, b.trap = "", nil }) }
 
-func (b *simBucket) everHeld(id store.BodyID) (held bool) {
-	b.locked(func() { held = b.held[id] })
+// tieredSpan is the last range of log indexes during which a body was in the object store.
+type tieredSpan struct{ from, until uint64 }
+
+func (b *simBucket) noteTiered(ids []store.BodyID, index uint64) {
+	b.locked(func() {
+		for _, id := range ids {
+			if index > b.held[id].until { // otherwise a node that is behind repeats what is known
+				b.held[id] = tieredSpan{index, math.MaxUint64}
+			}
+		}
+	})
+}
+
+// heldAfter reports whether a body is in the object store at an index or later.
+func (b *simBucket) heldAfter(id store.BodyID, index uint64) (held bool) {
+	b.locked(func() { held = index < b.held[id].until })
 	return held
 }
 

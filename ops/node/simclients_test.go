@@ -41,6 +41,12 @@ func (s *sim) startClients() (stop func()) {
 	if slices.Contains(s.plan.shape.roles, store.RoleReplica) {
 		repeat(time.Second, s.checkRecoveryPoints)
 	}
+	if s.plan.load.Features {
+		repeat(4*time.Second, s.changeAllFlags)
+		repeat(4*time.Second, s.changeMeeting)
+		repeat(6*time.Second, s.recallAndUndo)
+		repeat(20*time.Second, s.placeHold)
+	}
 	if s.plan.load.Backups {
 		repeat(40*time.Second, s.backUp)
 	}
@@ -94,7 +100,7 @@ func (s *sim) newMessage(rng *rand.Rand, size int) *simMessage {
 	l := s.ledger
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	m := &simMessage{name: fmt.Sprintf("m%d", len(l.messages)+1), outcome: unknown, copies: []*simCopy{{account: &l.users[0]}}}
+	m := &simMessage{name: fmt.Sprintf("m%d", len(l.messages)+1), outcome: unknown, kept: s.plan.load.Archive, copies: []*simCopy{{account: &l.users[0]}}}
 	m.raw = fmt.Appendf(nil, "Subject: %s\r\nContent-Transfer-Encoding: base64\r\n\r\n", m.name)
 	for line := range slices.Chunk(noise, 57) {
 		m.raw = append(base64.StdEncoding.AppendEncode(m.raw, line), "\r\n"...)
@@ -184,6 +190,11 @@ func (s *sim) change(rng *rand.Rand, n *simNode) {
 	}
 	account, from, uids := uint64(c.account.id), uint64(c.at.mailbox), store.PackUIDs(store.UIDSet{{First: c.at.uid, Last: c.at.uid}})
 	verb, cmd := "expunge", &storepb.Command{Op: &storepb.Command_Expunge{Expunge: &storepb.Expunge{Account: account, Mailbox: from, Uids: uids}}}
+	held := false
+	s.ledger.locked(func() { held = s.ledger.holdPlaced && c.account == &s.ledger.users[1] })
+	if !move && s.plan.load.Features && rng.IntN(3) == 0 {
+		verb, cmd.Op = "recall", &storepb.Command_RecallMessages{RecallMessages: &storepb.RecallMessages{Recall: 1, Copies: c.recallRefs()}}
+	}
 	if move {
 		verb, cmd.Op = "move", &storepb.Command_CopyMessages{CopyMessages: &storepb.CopyMessages{Account: account, Mailbox: from, Uids: uids,
 			DestMailbox: uint64(c.account.kept), Move: true}}
@@ -194,7 +205,7 @@ func (s *sim) change(rng *rand.Rand, n *simNode) {
 	outcome := outcomeOf(answered || err == errNotRunning, err)
 	s.note(lineClient, "%s: %s %s of %s: %s", n, verb, m, c.account.address, describeOutcome(outcome, began, err))
 	s.ledger.locked(func() {
-		switch {
+		switch m.kept = m.kept || held; {
 		case outcome == refused:
 			c.moving, c.expunging = false, false
 		case outcome == unknown:

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -219,7 +220,8 @@ func (p *simProcess) propose(op *storepb.Command) (*storepb.Result, error) {
 
 func (p *simProcess) createSite() error {
 	commands := []*storepb.Command{{Op: &storepb.Command_PutDomain{PutDomain: &storepb.PutDomain{Domain: &storepb.Domain{Name: "example.test"}, Create: true}}}}
-	for _, setting := range []*storepb.PutSetting{{Name: config.MailboxUndeleteWindow.Name, Value: "0s"}, {Name: config.QueueRetrySteps.Name, Value: "10s"}} {
+	for _, setting := range []*storepb.PutSetting{{Name: config.MailboxUndeleteWindow.Name, Value: "0s"}, {Name: config.QueueRetrySteps.Name, Value: "10s"},
+		{Name: config.ArchiveEnabled.Name, Value: strconv.FormatBool(p.s.plan.load.Archive)}} {
 		commands = append(commands, &storepb.Command{Op: &storepb.Command_PutSetting{PutSetting: setting}})
 	}
 	for _, c := range commands {

@@ -2,7 +2,9 @@ package node
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
+	"os"
 	"path"
 	"strings"
 	"sync"
@@ -16,19 +18,27 @@ import (
 
 // simDisk is a node's volume and its faults.
 type simDisk struct {
-	volume *clustertest.Volume
+	volume      *clustertest.Volume
+	reserveFile string // on the real disk
 
 	mu     sync.Mutex
 	faults diskFaults // guarded by mu
 }
 
 type diskFaults struct {
-	usedBytes int64         // by another program
-	logSync   time.Duration // added to each fsync of the Raft log
-	trap      *diskTrap
+	usedBytes   int64         // by another program
+	reserveHeld bool          // when that program filled the disk
+	applyTime   time.Duration // added to each command
+	logSync     time.Duration // added to each fsync of the Raft log
+	trap        *diskTrap
 }
 
-const simDiskBytes = 1 << 30
+const (
+	simDiskBytes = 1 << 30
+	// A half of the real reserve file has simReserveFileBytes, and stands for simReserveBytes.
+	simReserveFileBytes = 4096
+	simReserveBytes     = simMinFreeBytes / 4
+)
 
 // diskTrap calls spring just before a certain write.
 type diskTrap struct {
@@ -70,7 +80,15 @@ func (d *simDisk) set(change func(*diskFaults)) {
 func (d *simDisk) freeBytes() (int64, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.faults.usedBytes > 0 && d.faults.reserveHeld && !d.holdsReserve() {
+		return simDiskBytes - d.faults.usedBytes + simReserveBytes, nil
+	}
 	return simDiskBytes - d.faults.usedBytes, nil
+}
+
+func (d *simDisk) holdsReserve() bool {
+	file, err := os.Stat(d.reserveFile)
+	return err == nil && file.Size() > simReserveFileBytes
 }
 
 // faultsFor returns the faults that apply to a write. It includes the trap only if the write reaches it.
@@ -94,8 +112,8 @@ func (p *simProcess) beforeWrite(w clustertest.Write) error {
 	if f := p.on.disk.faultsFor(w); f.trap != nil {
 		p.s.note(lineFault, "%s is about to %s %s", p.on, w.Op, w.Path)
 		f.trap.spring()
-	} else if f.usedBytes == simDiskBytes && (w.Op == "write" || w.Op == "create") {
-		return p.writeToFullDisk(w)
+	} else if free, _ := p.on.disk.freeBytes(); free == 0 && (w.Op == "write" || w.Op == "create") {
+		return syscall.ENOSPC
 	}
 	// Only the log's fsync takes time. The other stores write while they hold a mutex, and the
 	// fake clock stands still while any goroutine waits for a mutex.
@@ -107,23 +125,57 @@ func (p *simProcess) beforeWrite(w clustertest.Write) error {
 	return nil
 }
 
-// writeToFullDisk fails the writes that a node survives. For the log, the state and the index of
-// bodies, a failed write is fatal by design, so the process ends there.
-func (p *simProcess) writeToFullDisk(w clustertest.Write) error {
-	if strings.HasPrefix(w.Path, "blobs/seg-") || w.Path == "raft/incoming" {
-		return syscall.ENOSPC
-	}
-	p.end(killed, fmt.Sprintf("stops because its disk is full: %s %s", w.Op, w.Path))
-	return nil
-}
-
 // holdsDurably reports whether a body would survive a power loss on this node. It searches the
 // synced bytes for the body's ID, and so does not depend on what the node believes.
-func (n *simNode) holdsDurably(id store.BodyID, inline bool) (found bool) {
-	search := func(_ string, content []byte) { found = found || bytes.Contains(content, id[:]) }
+func (n *simNode) holdsDurably(id store.BodyID, inline bool) bool {
+	return n.holdsBytes(string(id[:]), inline)
+}
+
+func (n *simNode) holdsBytes(want string, inline bool) (found bool) {
+	search := func(_ string, content []byte) { found = found || bytes.Contains(content, []byte(want)) }
 	if inline { // first the log: it is truncated only after the body store has been synced
 		n.disk.volume.EachDurable(n.dataDir()+"/raft/wal", search)
 	}
 	n.disk.volume.EachDurable(n.dataDir()+"/blobs", search)
 	return found
+}
+
+// lostCopy reports whether the simulator has destroyed the node's copy of a body, and the cluster has
+// not been whole since.
+func (n *simNode) lostCopy(id store.BodyID) bool {
+	_, lost := n.damaged.Load(string(id[:sha256.Size]))
+	return lost
+}
+
+// isDamaged reports whether lostCopy holds for any body.
+func (n *simNode) isDamaged() bool {
+	for range n.damaged.Range {
+		return true
+	}
+	return false
+}
+
+// bodyOffsets returns where the records of the clients' messages begin in each durable file of a
+// directory.
+func (n *simNode) bodyOffsets(dir string) map[string]map[int]string {
+	var digests []string
+	n.s.ledger.locked(func() {
+		for _, m := range n.s.ledger.messages {
+			digests = append(digests, m.digest())
+		}
+	})
+	files := map[string]map[int]string{}
+	n.disk.volume.EachDurable(n.dataDir()+"/"+dir, func(name string, content []byte) {
+		files[name] = map[int]string{}
+		for _, digest := range digests {
+			for from := 0; ; {
+				at := bytes.Index(content[from:], []byte(digest))
+				if at < 0 {
+					break
+				}
+				files[name][bytes.LastIndex(content[:from+at], []byte("QREC"))], from = digest, from+at+1
+			}
+		}
+	})
+	return files
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"time"
 
@@ -358,8 +359,12 @@ func (s *sim) fillDisks() {
 }
 
 func (s *sim) fillDisk(n *simNode, free int64) {
+	held := n.disk.holdsReserve()
+	if !held {
+		free = max(free, simReserveBytes) // the other program does not take what the node has released
+	}
 	s.note(lineFault, "the disk of %s has %d bytes free", n, free)
-	n.disk.set(func(f *diskFaults) { f.usedBytes = simDiskBytes - free })
+	n.disk.set(func(f *diskFaults) { f.usedBytes, f.reserveHeld = simDiskBytes-free, held })
 }
 
 // mayChangeMembers reports whether the cluster has been whole since the last change of its members or
@@ -386,16 +391,23 @@ func (s *sim) corruptBodies() {
 	if n == nil {
 		return
 	}
-	n.corrupt.Store(true)
+	records := n.bodyOffsets("blobs")
 	for range 1 + s.rng.IntN(3) {
-		s.corrupt(n, "blobs", "seg-")
+		file, offset := s.corrupt(n, "blobs", "seg-")
+		for ; offset >= 0; offset-- {
+			if digest, begins := records[path.Base(file)][offset]; begins {
+				n.damaged.Store(digest, true)
+				break
+			}
+		}
 	}
 }
 
-func (s *sim) corrupt(n *simNode, dir, prefix string) {
-	if file, offset := n.disk.volume.Corrupt(n.dataDir()+"/"+dir, prefix, s.rng); file != "" {
+func (s *sim) corrupt(n *simNode, dir, prefix string) (file string, offset int) {
+	if file, offset = n.disk.volume.Corrupt(n.dataDir()+"/"+dir, prefix, s.rng); file != "" {
 		s.note(lineFault, "a bit flips at offset %d of %s", offset, file[len(s.dir)+1:])
 	}
+	return file, offset
 }
 
 // damageLog flips a bit in a node's log, or deletes its entries. The node must stop rather than take

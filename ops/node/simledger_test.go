@@ -1,6 +1,7 @@
 package node
 
 import (
+	"crypto/sha256"
 	"errors"
 	"sync"
 	"time"
@@ -21,12 +22,18 @@ type simLedger struct {
 	byBody   map[store.BodyID]*simMessage
 	uids     map[simPlace]string // the message that was first seen under each UID
 	terms    map[uint64]uint64   // of the applied log entries, by index
+	hashes   map[uint64]string   // of the state, by index
 	voters   uint64              // the index of the newest configuration that was checked
 	held     bool                // a backup may have left garbage collection paused
+
+	flags, meeting simRegister
+	flaggedUpTo    store.UID // of the first user's inbox, by the last acknowledged change
+	holdTriedAt    int       // by the ledger's clock: a legal hold on the second user may exist
+	holdPlaced     bool
 }
 
 func newSimLedger(h *simHistory) *simLedger {
-	return &simLedger{simHistory: h, byName: map[string]*simMessage{}, byBody: map[store.BodyID]*simMessage{}, uids: map[simPlace]string{}, terms: map[uint64]uint64{}}
+	return &simLedger{simHistory: h, byName: map[string]*simMessage{}, byBody: map[store.BodyID]*simMessage{}, uids: map[simPlace]string{}, terms: map[uint64]uint64{}, hashes: map[uint64]string{}}
 }
 
 type simAccount struct {
@@ -71,6 +78,7 @@ type simMessage struct {
 	ackedAt int // by the ledger's clock
 	body    store.BodyID
 	inline  bool
+	kept    bool // the archive or a legal hold keeps its body, whatever happens to its copies
 
 	ackedTime time.Time
 	index     uint64   // of its log entry
@@ -79,10 +87,16 @@ type simMessage struct {
 
 func (m *simMessage) String() string { return m.name }
 
-// wanted reports whether the message was acknowledged and a copy of it must still exist.
+// digest is the beginning of the body's ID, which is known before the message is acknowledged.
+func (m *simMessage) digest() string {
+	sum := sha256.Sum256(m.raw)
+	return string(sum[:])
+}
+
+// wanted reports whether the message was acknowledged and its body must still exist.
 func (m *simMessage) wanted() bool {
 	for _, c := range m.copies {
-		if m.outcome == acknowledged && !c.expunging {
+		if m.outcome == acknowledged && (m.kept || !c.expunging) {
 			return true
 		}
 	}
@@ -91,11 +105,12 @@ func (m *simMessage) wanted() bool {
 
 // simCopy is a message in one account.
 type simCopy struct {
-	account    *simAccount
-	at         simPlace
-	moving     bool // a move has no known outcome, so at may be wrong
-	expunging  bool // an expunge may have happened
-	expungedAt int  // by the ledger's clock; 0 unless the expunge was acknowledged
+	account     *simAccount
+	at          simPlace
+	moving      bool // a move has no known outcome, so at may be wrong
+	expunging   bool // an expunge may have happened
+	absentUntil int  // by the ledger's clock: a recall has taken it, and may not have been undone
+	expungedAt  int  // by the ledger's clock; 0 unless the expunge was acknowledged
 }
 
 // locked calls f under the ledger's mutex.
@@ -154,7 +169,7 @@ func (l *simLedger) checkCopy(n *simNode, m *simMessage, c *simCopy, since, show
 		l.violation("%s shows %s, which was refused", n, m)
 	case shown == 1 && c.expungedAt > 0 && c.expungedAt < since:
 		l.violation("%s shows %s, whose expunge was acknowledged", n, m)
-	case shown == 0 && m.outcome == acknowledged && m.ackedAt < since && !c.expunging:
+	case shown == 0 && m.outcome == acknowledged && max(m.ackedAt, c.absentUntil) < since && !c.expunging:
 		l.violation("lost or hidden: %s does not show %s, which was acknowledged", n, m)
 	}
 }

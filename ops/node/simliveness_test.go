@@ -47,6 +47,10 @@ func (s *sim) awaitWhole() {
 		return nil
 	})
 	s.degraded = false
+	for n := range whole {
+		n.damaged.Clear()
+		n.reverted.Store(false)
+	}
 }
 
 // check runs a check on the node's process, and names the node in the error.
@@ -103,7 +107,7 @@ func (p *simProcess) holdsAllBodies() error {
 	defer v.Close()
 	return v.EachLocalBody(store.BodyID{}, func(id store.BodyID, email store.EmailID) error {
 		has, err := p.blobs.Has(id)
-		if has && p.on.corrupt.Load() {
+		if has && p.on.lostCopy(id) {
 			err = p.blobs.Verify(id)
 		}
 		if !has || err != nil {
@@ -179,7 +183,7 @@ func (p *simProcess) holdsNoGarbage() error {
 			return fmt.Errorf("W1: the witness still stores the body %v", id)
 		}
 		l.locked(func() {
-			if m := l.byBody[id]; m != nil && !slices.ContainsFunc(m.copies, func(c *simCopy) bool { return c.expungedAt == 0 }) {
+			if m := l.byBody[id]; m != nil && !p.s.mayKeep(m) && !slices.ContainsFunc(m.copies, func(c *simCopy) bool { return c.expungedAt == 0 }) {
 				err = fmt.Errorf("B7: it stores %s, which was expunged", m)
 			}
 		})

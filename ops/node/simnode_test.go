@@ -8,9 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
@@ -24,6 +24,8 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/meters"
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
+	"github.com/quorumail/quorumail/ops/node/internal/space"
+	"github.com/quorumail/quorumail/ops/node/machine"
 	"github.com/quorumail/quorumail/queue/route/routetest"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
@@ -41,7 +43,8 @@ type simNode struct {
 	joined    atomic.Bool // the cluster has added it
 	retired   atomic.Bool // it is being removed, or has been
 	condemned atomic.Bool // its disk is lost or its log is damaged, so it may stop itself
-	corrupt   atomic.Bool // a body on it may be corrupt
+	reverted  atomic.Bool // its disk has gone back in time since the cluster was last whole
+	damaged   sync.Map    // the SHA-256 of each body whose copy the simulator has destroyed since then
 
 	snapshots       atomic.Int64 // that it has installed
 	snapshotsInARow atomic.Int64 // since it last applied an entry
@@ -107,7 +110,7 @@ func (n *simNode) start() error {
 	if err == nil || !p.alive() {
 		return nil
 	}
-	if p.end(killed, fmt.Sprintf("refuses to start: %v", err)) && joiner == nil && !n.mayFail(err) {
+	if p.end(killed, fmt.Sprintf("refuses to start: %v", err)) && joiner == nil && !n.condemned.Load() {
 		n.s.violation("%s does not start: %v", n, err)
 	}
 	return err
@@ -135,6 +138,10 @@ func (p *simProcess) tune(config any) {
 	p.s.plan.limits.apply(config)
 	p.tuneTier(config)
 	switch c := config.(type) {
+	case *cluster.Config:
+		c.Machine = watchedMachine{machine.Of(p.machine), p}
+	case *space.ReserveConfig:
+		c.HalfBytes, c.FreeBytes = simReserveFileBytes, p.on.disk.freeBytes
 	case *replica.Config:
 		c.FreeBytes, c.BodyFreeBytes = p.on.disk.freeBytes, p.on.disk.freeBytes
 		c.Blobs, c.Log = watchedBodies{p.blobs, p}, watchedLog{c.Log, p}
@@ -157,9 +164,13 @@ func (p *simProcess) open(j *join.Joiner) error {
 	if err := os.MkdirAll(filepath.Join(p.cfg.DataDir, "blobs"), 0o700); err != nil { // spools use the real disk
 		return err
 	}
+	if err := space.MakeRoomToStart(p.cfg.DataDir, p.on.disk.freeBytes, p.log); err != nil {
+		return err
+	}
 	if err := p.openStorage(nil); err != nil {
 		return err
 	}
+	p.users.Go(func() { _ = p.reserve.Run(p.ctx) }) // it does not fail
 	p.machine.OnApplied(p.checkApplied)
 	unsure, err := p.machine.UnsureInline()
 	if err == nil {
@@ -173,6 +184,7 @@ func (p *simProcess) open(j *join.Joiner) error {
 	if err := p.mailflow.Open(routetest.Resolver(p.s.t, p.s.remote.zone)); err != nil {
 		return err
 	}
+	p.openCalendars()
 	p.ready.SetStage(ready.Serving)
 	p.runPart("replica", p.replica.Run)
 	p.runPart("membership", p.manager.Run)
@@ -198,19 +210,12 @@ func (p *simProcess) runPart(name string, run func(context.Context) error) {
 func (p *simProcess) exit(err error) {
 	switch {
 	case !p.end(killed, fmt.Sprintf("stops itself: %v", err)):
-	case errors.Is(err, cluster.ErrStartAgain):
+	case errors.Is(err, cluster.ErrStartAgain), p.on.reverted.Load() && strings.Contains(err.Error(), "has restarted since"):
 		p.on.startAfter(10 * time.Millisecond)
-	case !p.on.mayFail(err) && !p.on.retired.Load():
+	case !p.on.condemned.Load() && !p.on.retired.Load():
 		p.s.violation("%s stopped itself: %v", p.on, err)
 	}
 	runtime.Goexit()
-}
-
-// mayFail reports whether a fault explains why the node stops or does not start. Applying a command
-// cannot wait for space, so an inline body that does not fit stops the node, as any write of the state does.
-func (n *simNode) mayFail(err error) bool {
-	free, _ := n.disk.freeBytes()
-	return n.condemned.Load() || free == 0 && (errors.Is(err, store.ErrNoSpace) || errors.Is(err, syscall.ENOSPC))
 }
 
 // simCrash says how a process ends: killed, or the percentage of unsynced data that survives a
@@ -336,6 +341,6 @@ func newSimNode(s *sim, number int) *simNode {
 	n := &simNode{s: s, number: number, name: fmt.Sprintf("n%d", number), serverID: cluster.ServerID(fmt.Sprintf("%016d", number)), id: identity.New(number == 1),
 		rng: s.newRand(uint64(100 + number))}
 	n.id.ID = n.serverID
-	n.disk.volume = clustertest.NewVolume()
+	n.disk.volume, n.disk.reserveFile = clustertest.NewVolume(), filepath.Join(n.dataDir(), "reserve")
 	return n
 }

@@ -29,6 +29,9 @@ type simPlan struct {
 	gossip  bool          // otherwise its port is closed, and the nodes ask each other directly
 	logSync time.Duration // of a healthy disk
 
+	applyTime time.Duration // of each command
+	hashEvery uint64        // the nodes compare their states at multiples of this index; 0: only at the end
+
 	tierAge time.Duration // after which mail moves to an object store; 0: there is none
 }
 
@@ -71,6 +74,8 @@ type simLoad struct {
 	RemotePercent int           // of the messages, which have a remote recipient
 	ChangePercent int           // of the operations, which move or expunge
 	Backups       bool
+	Features      bool // calendars, a legal hold, recalls and bulk flag changes
+	Archive       bool
 }
 
 func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))] }
@@ -121,13 +126,26 @@ func newSimPlan(seed uint64, shapes []simShape) simPlan {
 	return p
 }
 
+// withFeatures adds what only whole runs have, and not the scenarios. It draws from a random stream of its own.
+func (p simPlan) withFeatures() simPlan {
+	rng := rand.New(rand.NewPCG(p.seed, 5))
+	p.applyTime, p.hashEvery = pick(rng, 0, 200*time.Microsecond, 5*time.Millisecond), pick[uint64](rng, 8, 32)
+	p.load.Features, p.load.Archive = rng.IntN(2) == 0, rng.IntN(5) == 0
+	for _, f := range []simFault{{"slow Apply", 1, (*sim).slowApply}, {"overload", 1, (*sim).overload}, {"reverted disk", 1, (*sim).revertDisk}} {
+		if rng.IntN(3) == 0 {
+			p.faults = append(p.faults, f)
+		}
+	}
+	return p
+}
+
 func (p simPlan) String() string {
 	var faults []string
 	for _, f := range p.faults {
 		faults = append(faults, f.name)
 	}
-	return fmt.Sprintf("seed %d: shape %s, network delay %v (off site %v), log fsync %v, gossip %v, tier age %v\nlimits: %+v\nload: %+v\nopening: %s\nfaults: %s",
-		p.seed, p.shape.name, p.delay, p.remote, p.logSync, p.gossip, p.tierAge, p.limits, p.load, p.opening, strings.Join(faults, ", "))
+	return fmt.Sprintf("seed %d: shape %s, network delay %v (off site %v), log fsync %v, apply %v, gossip %v, tier age %v\nlimits: %+v\nload: %+v\nopening: %s\nfaults: %s",
+		p.seed, p.shape.name, p.delay, p.remote, p.logSync, p.applyTime, p.gossip, p.tierAge, p.limits, p.load, p.opening, strings.Join(faults, ", "))
 }
 
 // apply sets the limits in the configuration of a part.

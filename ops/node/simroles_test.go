@@ -80,7 +80,7 @@ func (p *simProcess) wholeInRole(since time.Time) error {
 		if err != nil || point.Time.Before(since) || point.Damaged > 0 {
 			return fmt.Errorf("R2: the replica has not caught up: %+v, error %v", point, err)
 		}
-		if !p.on.corrupt.Load() {
+		if !p.on.isDamaged() {
 			return nil // under load, the newest body is always on its way
 		}
 	}
@@ -113,7 +113,7 @@ func (p *simProcess) copiesNeeded(voters []*simNode) int {
 // for an inline body, because it may be truncated. The others may have tiered it before the witness learns of that.
 func (p *simProcess) checkWitnessDrop(m *simMessage) {
 	others := slices.DeleteFunc(voting(p.s.allNodes()), func(n *simNode) bool { return n == p.on })
-	if copies := durableCopies(others, m.body, false); copies < 2 && !p.s.bucket.everHeld(m.body) {
+	if copies := durableCopies(others, m.body, false); copies < 2 && !p.isTiered(m.body) {
 		p.violation("W1: %s drops the body of %s, which is durable on %d other nodes", p.on, m, copies)
 	}
 }
@@ -143,7 +143,7 @@ func (s *sim) checkRecoveryPoints(rng *rand.Rand, _ *simNode) {
 	for _, r := range withRole(s.members(), store.RoleReplica) {
 		asked.do(func(p *simProcess) {
 			point, err := p.replica.RecoveryPoint(store.ServerID(r.serverID))
-			if err != nil || point.Copying || r.corrupt.Load() || r.condemned.Load() {
+			if err != nil || point.Copying || r.condemned.Load() {
 				return
 			}
 			s.ledger.mu.Lock()
@@ -155,7 +155,7 @@ func (s *sim) checkRecoveryPoints(rng *rand.Rand, _ *simNode) {
 				if !m.wanted() || m.seenOn == r || m.index > point.Index && !m.ackedTime.Before(point.Time) {
 					continue
 				}
-				if m.seenOn = r; m.index > point.Index || !r.holdsDurably(m.body, false) && !s.bucket.everHeld(m.body) {
+				if m.seenOn = r; m.index > point.Index || !r.holdsDurably(m.body, false) && !r.lostCopy(m.body) && !s.bucket.heldAfter(m.body, point.Index) {
 					p.violation("R1: %s reports a recovery point at entry %d, %v ago, but %s does not hold %s of entry %d durably", asked, point.Index, point.Age, r, m, m.index)
 				}
 			}

@@ -26,7 +26,7 @@ func (p *simProcess) quorum() int { return len(p.voters())/2 + 1 }
 // that the simulator has destroyed, which are not the cluster's fault.
 func durableCopies(nodes []*simNode, id store.BodyID, inline bool) (copies int) {
 	for _, n := range nodes {
-		if n.holdsDurably(id, inline) || inline && n.condemned.Load() || n.corrupt.Load() {
+		if n.holdsDurably(id, inline) || inline && n.condemned.Load() || n.lostCopy(id) {
 			copies++
 		}
 	}
@@ -35,7 +35,7 @@ func durableCopies(nodes []*simNode, id store.BodyID, inline bool) (copies int) 
 
 // checkAccepted runs at the moment when a client would get its 250.
 func (p *simProcess) checkAccepted(m *simMessage, body *storepb.BodyRef, res *storepb.Result, quorum int) {
-	if copies := durableCopies(voting(p.s.allNodes()), store.BodyID(body.Id), len(body.Inline) > 0); copies < quorum && !p.s.bucket.everHeld(store.BodyID(body.Id)) {
+	if copies := durableCopies(voting(p.s.allNodes()), store.BodyID(body.Id), len(body.Inline) > 0); copies < quorum && !p.isTiered(store.BodyID(body.Id)) {
 		p.violation("B1: %s acknowledged %s when it was durable on %d nodes instead of %d", p.on, m, copies, quorum)
 	}
 	v := p.replica.View()
@@ -80,7 +80,7 @@ func (p *simProcess) checkApplied(a state.Applied) {
 	if !p.alive() {
 		return
 	}
-	p.noteTiered(a.Tiered)
+	p.s.bucket.noteTiered(a.Tiered, pos.Index)
 	if a.Restored {
 		p.on.snapshots.Add(1)
 		p.on.snapshotsInARow.Add(1)
@@ -108,7 +108,7 @@ func (p *simProcess) checkApplied(a state.Applied) {
 func (p *simProcess) checkLogIsDispensable() {
 	others := without(voting(p.s.allNodes()), p.on)
 	for _, m := range p.s.ledger.messages {
-		if !m.wanted() || !m.inline || p.on.holdsDurably(m.body, false) || !p.on.holdsDurably(m.body, true) || p.on.corrupt.Load() || p.s.bucket.everHeld(m.body) {
+		if !m.wanted() || !m.inline || p.on.holdsDurably(m.body, false) || !p.on.holdsDurably(m.body, true) || p.isTiered(m.body) {
 			continue
 		}
 		if copies := durableCopies(others, m.body, true); copies < p.copiesNeeded(p.s.votersAt(p.machine.Position())) {
@@ -196,6 +196,7 @@ func (p *simProcess) checkContents() {
 			}
 		})
 	}
+	p.checkFeatures()
 	_, bounces := p.readAccount(&l.sender)
 	l.locked(func() {
 		for _, m := range l.messages {

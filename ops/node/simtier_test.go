@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -171,10 +172,19 @@ func (p *simProcess) tierState() *storepb.Tier {
 	return t
 }
 
-func (p *simProcess) noteTiered(ids []store.BodyID) {
+// isTiered reports whether the object store stands in for the copies of a body: at this node's
+// position in the log, or at a later one that another node has reached.
+func (p *simProcess) isTiered(id store.BodyID) bool {
+	return p.s.bucket.heldAfter(id, p.machine.Position().Index)
+}
+
+// noteRecalled runs right after an entry that may have recalled a pack.
+func (p *simProcess) noteRecalled(index uint64) {
 	p.s.bucket.locked(func() {
-		for _, id := range ids {
-			p.s.bucket.held[id] = true
+		for id, held := range p.s.bucket.held {
+			if held.from < index && index < held.until && p.tieredBody(id) == nil {
+				p.s.bucket.held[id] = tieredSpan{held.from, index}
+			}
 		}
 	})
 }
@@ -190,8 +200,12 @@ func (b watchedBodies) OpenEncoded(id store.BodyID) (io.ReadCloser, int64, error
 	return b.Disk.OpenEncoded(id)
 }
 
-// checkTieredDrop requires the object that takes the place of a local copy.
+// checkTieredDrop requires the object that takes the place of a local copy. A reverted state may name a
+// pack that has been repacked since.
 func (p *simProcess) checkTieredDrop(m *simMessage) {
+	if p.on.reverted.Load() && p.s.bucket.heldAfter(m.body, math.MaxUint64-1) {
+		return
+	}
 	body := p.tieredBody(m.body)
 	p.s.bucket.locked(func() {
 		if name := body.Object.Name; int64(len(p.s.bucket.objects[name])) != body.Object.SizeBytes && !p.s.bucket.destroyed[name] {
@@ -201,11 +215,11 @@ func (p *simProcess) checkTieredDrop(m *simMessage) {
 }
 
 // checkObjectIsUnused asks the members that have caught up once. One that is joining may still have
-// an old snapshot.
+// an old snapshot, and a reverted one has an old state.
 func (p *simProcess) checkObjectIsUnused(name string) {
 	for _, n := range p.s.members() {
 		n.do(func(other *simProcess) {
-			if !slices.Contains(other.voters(), n) && n.recoveryIndex.Load() == 0 {
+			if !slices.Contains(other.voters(), n) && n.recoveryIndex.Load() == 0 || n.reverted.Load() {
 				return
 			}
 			v := other.machine.View()

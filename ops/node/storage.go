@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup/jobs"
 	"github.com/quorumail/quorumail/ops/moving/intake"
@@ -29,8 +31,10 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 	if err != nil {
 		return err
 	}
+	n.reserve = space.OpenReserve(tuned(n.platform, space.ReserveConfig{DataDir: n.cfg.DataDir, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
+		HalfBytes: n.footprint().reserveBytes, FreeBytes: n.freeBytes, Logger: n.log}))
 	n.bodyDisk = identity.BodyDisk(n.cfg.DataDir)
-	n.blobs, err = blob.Open(tuned(n.platform, blob.Config{Dir: identity.Bodies(n.cfg.DataDir), FS: n.platform.fs, Cache: cache,
+	n.blobs, err = blob.Open(tuned(n.platform, blob.Config{Dir: identity.Bodies(n.cfg.DataDir), FS: n.storeFS(), Cache: cache,
 		SegmentBytes: n.footprint().bodySegmentBytes, IndexMemTableBytes: n.footprint().bodyIndexMemTableBytes, OnFatal: n.fatal, Logger: n.log}))
 	if errors.Is(err, syscall.EAGAIN) { // older versions and offline commands lock only the stores
 		return identity.InUse(n.cfg.DataDir)
@@ -38,7 +42,7 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 	if err != nil {
 		return err
 	}
-	n.machine, err = state.Open(state.Config{Dir: filepath.Join(n.cfg.DataDir, "state"), FS: n.platform.fs, Cache: cache, Blobs: n.blobs,
+	n.machine, err = state.Open(state.Config{Dir: filepath.Join(n.cfg.DataDir, "state"), FS: n.storeFS(), Cache: cache, Blobs: n.reserve.GuardBodies(n.blobs),
 		NoSpareLogs: n.footprint().noSpareStateLogs, Self: store.ServerID(n.id.ID), Logger: n.log, OnFatal: n.fatal, Skip: skip, RefuseDiverged: true})
 	if err != nil {
 		return errors.Join(err, n.blobs.Close())
@@ -47,6 +51,9 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 	n.openTierReader()
 	return nil
 }
+
+// storeFS is the file system of the stores without which the node cannot run.
+func (n *node) storeFS() vfs.FS { return n.reserve.Guard(n.platform.fs) }
 
 func (n *node) closeStorage() error {
 	if n.comparer != nil {
@@ -59,7 +66,7 @@ func (n *node) closeStorage() error {
 func (n *node) openSpace() {
 	n.space = space.New(space.Config{Self: n.id.ID, DataDir: n.cfg.DataDir, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes, DiskSpace: durable.OS.Space,
 		BodyDisk: n.bodyDisk, CatchingUp: n.catchingUp,
-		ReserveBytes: n.footprint().reserveBytes, Cluster: n.cluster, Replica: n.replica, Bodies: n.blobs.Usage, CompactState: n.machine.Compact, NameOf: n.roster.Name, Logger: n.log})
+		Cluster: n.cluster, Replica: n.replica, Bodies: n.blobs.Usage, CompactState: n.machine.Compact, NameOf: n.roster.Name, Logger: n.log})
 }
 
 // catchingUp reports whether the node is behind the cluster, or is fetching bodies in bulk. A few

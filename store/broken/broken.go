@@ -20,6 +20,8 @@ const (
 	BarrierAlone Switch = "barrier-alone" // a leader answers read barriers without asking the voters
 	QuorumSet    Switch = "quorum-set"    // a body goes on the accepting node's disk alone, and Apply does not mind
 	News         Switch = "news"          // clients that wait are not told that something changed
+	WriteRetry   Switch = "write-retry"   // a write that finds the disk full fails, although there is a reserve
+	ApplyDiffers Switch = "apply-differs" // each node stores another sender for a message
 	LogDropped   Switch = "log-dropped"   // a log that is damaged or does not fit the state is dropped at the start
 )
 
@@ -35,13 +37,15 @@ const (
 	TruncatePastState Switch = "truncate-past-state" // the log is truncated beyond the state's position
 )
 
-// Guards whose removal a test of the whole binary notices, and the simulator does not.
+// Guards whose removal a test of their own notices.
 const (
 	DiskGuard        Switch = "disk-guard"        // commands grow the state although the disk is low
 	StartReserve     Switch = "start-reserve"     // the reserve file is not released for a start on a full disk
 	OverwriteApplied Switch = "overwrite-applied" // a leader or a snapshot replaces entries that were applied
 	RevertedVotes    Switch = "reverted-votes"    // a node votes although it has lost entries that it acknowledged
 	ReplicaHash      Switch = "replica-hash"      // a node keeps serving although its state differs from the majority's
+	Admission        Switch = "admission"         // bulk commands enter the log at once
+	BehindIsLost     Switch = "behind-is-lost"    // a node that is behind in Apply reports a lost quorum
 	ApplyPanics      Switch = "apply-panics"      // not a guard: the creation of FatalFolder panics in Apply
 )
 
@@ -50,11 +54,11 @@ const FatalFolder = "Fatal to Apply"
 
 // Guards are the names that QUORUMAIL_BROKEN takes besides All.
 func Guards() []Switch {
-	return []Switch{DiskGuard, StartReserve, OverwriteApplied, RevertedVotes, ReplicaHash, ApplyPanics}
+	return []Switch{DiskGuard, StartReserve, OverwriteApplied, RevertedVotes, ReplicaHash, Admission, BehindIsLost, ApplyPanics}
 }
 
 // All are the safety measures whose removal the simulator must notice.
 func All() []Switch {
-	return []Switch{FsyncLog, FsyncBody, Dedupe, BarrierNone, BarrierAlone, QuorumSet, News, LogDropped,
+	return []Switch{FsyncLog, FsyncBody, Dedupe, BarrierNone, BarrierAlone, QuorumSet, News, WriteRetry, ApplyDiffers, LogDropped,
 		SnapshotOverlap, SnapshotUnneeded, SnapshotRefill, SnapshotRetention, SnapshotOwnWrite, SnapshotBodies, TruncateFirst, TruncatePastState}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/broken"
 	"github.com/quorumail/quorumail/store/replica/internal/fairqueue"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -59,7 +60,7 @@ func (r *Replica) awaitAdmission(ctx context.Context, c *storepb.Command) (done 
 		return func() {}, nil
 	}
 	e := r.estimate(c)
-	if e.cost < bulkCost {
+	if e.cost < bulkCost || broken.On(broken.Admission) {
 		return func() {}, nil
 	}
 	request := fairqueue.Request{Key: e.account, Cost: e.cost, Charge: e.cost}

@@ -152,6 +152,16 @@ func TestBulkCommandThatIsNotAdmittedFailsDefinitely(t *testing.T) {
 	}
 }
 
+func TestBulkCommandStaysOutOfTheLogWhileTheBudgetIsInUse(t *testing.T) {
+	c := newTestCluster(t, patient)
+	defer c.nodes[0].occupy()()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	if err := <-c.nodes[1].startBulk(ctx, 100); !neverAppended(err) {
+		t.Errorf("it entered the log: %v", err)
+	}
+}
+
 func TestWaitingBulkCommandMovesToANewLeader(t *testing.T) {
 	c := newTestCluster(t, patient)
 	defer c.nodes[0].occupy()()

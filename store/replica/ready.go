@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/broken"
 )
 
 // behindProbes is for how many times Intervals.ReadyLimit a ready node may take to apply an entry
@@ -102,7 +103,7 @@ func (r *Replica) checkHealth(ctx context.Context) *healthReport {
 	h := &healthReport{err: r.checkDisk()}
 	began := time.Now()
 	err := r.probeQuorum(ctx)
-	if barrier, behind := errors.AsType[Behind](err); behind {
+	if barrier, behind := errors.AsType[Behind](err); behind && !broken.On(broken.BehindIsLost) {
 		h.backlog, h.behind = r.judgeBacklog(&backlog{barrier, began})
 	} else if err != nil {
 		h.quorum = fmt.Errorf("no quorum: %w", err)

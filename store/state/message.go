@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/broken"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -229,6 +230,9 @@ func (b *batch) newEmail(email uint64, refs uint32, op *storepb.AddMessage, good
 	ref := op.Body
 	e := &storepb.Email{BodyId: ref.Id, RawBytes: ref.RawBytes, EncodedBytes: ref.EncodedBytes, Inline: len(ref.Inline) > 0, Summary: op.Summary,
 		QueueId: op.QueueId, ReceivedUnixMs: b.cmd.TimeUnixMs, EnvelopeFrom: op.EnvelopeFrom, Pop3Uidl: op.Pop3Uidl}
+	if broken.On(broken.ApplyDiffers) && op.QueueId != "" {
+		e.EnvelopeFrom += string(b.m.cfg.Self)
+	}
 	if err := b.save(key(tabEmail, email), e); err != nil {
 		return err
 	}

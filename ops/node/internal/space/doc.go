@@ -11,7 +11,8 @@
 //
 // Disk format: disk-history.json in the data directory has that history, and may be deleted.
 // The file "reserve" in the data directory has no content. It holds space that is given
-// up when the disk is completely full, so that the log and the state can go on (reserve.go).
+// up when the disk is completely full, so that the log and the state can go on (reserve.go). A
+// write that still does not fit waits for space (retry.go).
 //
 // Goroutines: Run watches the disks with three. A request has one for each member, which end with it.
 package space

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -28,96 +28,91 @@ const (
 	maxReserveBytes = 32 << 20 // of each half
 	// releaseBelowBytes is the free space below which the reserve is given up.
 	releaseBelowBytes = 4 << 20
-
-	reserveInterval  = task.TickInterval
-	truncateInterval = 15 * time.Second
-	// truncateRetry is the wait after a truncation, unless the log has begun a new file. Each attempt
-	// writes a snapshot, and frees nothing while the kept entries reach into an old file.
-	truncateRetry = 10 * time.Minute
 )
 
-// Run keeps the reserve and the history, and truncates the Raft log while its disk is low. The replica
-// frees the bodies by itself.
-func (s *Service) Run(ctx context.Context) error {
-	var jobs sync.WaitGroup
-	jobs.Go(func() { s.keepHistory(ctx) })
-	jobs.Go(func() {
-		var last truncation
-		for task.Tick(ctx, truncateInterval) {
-			s.truncateIfLow(ctx, &last, time.Now())
-		}
-	})
-	r := s.reserve()
-	for task.Tick(ctx, reserveInterval) {
-		s.adjust(r)
-	}
-	jobs.Wait()
-	return nil
+// ReserveConfig describes a Reserve. All fields without a default are required.
+type ReserveConfig struct {
+	DataDir      string
+	MinFreeBytes int64
+	// HalfBytes bounds each half; default 32 MiB. It must cover a flush of the state.
+	HalfBytes int64
+	FreeBytes func() (int64, error) // of the disk that has DataDir
+	Logger    *slog.Logger
 }
 
-// truncation describes the last automatic truncation of the Raft log.
-type truncation struct {
-	at        time.Time
-	leftBytes int64 // of old log files
+// Reserve keeps the reserve file.
+type Reserve struct {
+	cfg     ReserveConfig
+	path    string
+	running atomic.Bool
+
+	mu     sync.Mutex
+	held   bool // both halves are there; guarded by mu
+	failed bool // the file could not be created, which is not tried again; guarded by mu
 }
 
-func (s *Service) truncateIfLow(ctx context.Context, last *truncation, now time.Time) {
-	if data, _, _ := s.Disks(); !data.Full {
-		return
-	}
-	if now.Sub(last.at) < truncateRetry && s.oldLogBytes() <= last.leftBytes {
-		return
-	}
-	obstacle, err := s.truncateLog(ctx)
-	if obstacle == "" {
-		*last = truncation{now, s.oldLogBytes()}
-	}
-	if err != nil && ctx.Err() == nil {
-		s.cfg.Logger.Warn("failed to truncate the Raft log on a low disk", "err", err)
-	}
-}
-
-// reserve is the state of the reserve file.
-type reserve struct {
-	path   string
-	bytes  int64 // of each half
-	held   bool  // both halves are there
-	failed bool  // the file could not be created, which is not tried again
-}
-
-func (s *Service) reserve() *reserve {
-	r := &reserve{path: filepath.Join(s.cfg.DataDir, reserveFile), bytes: min(s.cfg.MinFreeBytes/2, cmp.Or(s.cfg.ReserveBytes, maxReserveBytes))}
+// OpenReserve takes over the file of an earlier start, if there is one.
+func OpenReserve(cfg ReserveConfig) *Reserve {
+	cfg.HalfBytes = min(cfg.MinFreeBytes/2, cmp.Or(cfg.HalfBytes, maxReserveBytes))
+	cfg.Logger = cfg.Logger.With("pkg", "space")
+	r := &Reserve{cfg: cfg, path: filepath.Join(cfg.DataDir, reserveFile)}
 	var file syscall.Stat_t // a copy of the data directory may have the file without its blocks
-	r.held = syscall.Stat(r.path, &file) == nil && file.Size > r.bytes && file.Blocks*512 > r.bytes
+	r.held = syscall.Stat(r.path, &file) == nil && file.Size > cfg.HalfBytes && file.Blocks*512 > cfg.HalfBytes
 	return r
 }
 
+// Run follows the free space until ctx ends.
+func (r *Reserve) Run(ctx context.Context) error {
+	r.running.Store(true)
+	for r.adjust(); task.Tick(ctx, task.TickInterval); {
+		r.adjust()
+	}
+	return nil
+}
+
 // adjust gives up the reserve on a full disk, and creates it when that cannot cost any mail.
-func (s *Service) adjust(r *reserve) {
-	free, _, err := s.cfg.DiskSpace(s.cfg.DataDir)
-	switch {
+func (r *Reserve) adjust() {
+	switch free, err := r.cfg.FreeBytes(); {
 	case err != nil: // the replica logs it
-	case r.held && free < releaseBelowBytes:
-		r.held = false
-		s.cfg.Logger.Error("the disk is full; released half of the reserve file to keep running", "file", r.path, "advice", "run quorumail space")
-		if err := os.Truncate(r.path, r.bytes); err != nil {
-			s.cfg.Logger.Error("failed to shorten the reserve file", "err", err)
-		}
-	case !r.held && !r.failed && int64(free) >= s.cfg.MinFreeBytes+4*r.bytes:
-		err := r.create()
-		r.held, r.failed = err == nil, err != nil
-		if err != nil && !errors.Is(err, errors.ErrUnsupported) {
-			s.cfg.Logger.Warn("failed to create the reserve file", "file", r.path, "err", err)
-		}
+	case free < releaseBelowBytes:
+		r.release()
+	case free >= r.cfg.MinFreeBytes+4*r.cfg.HalfBytes:
+		r.acquire()
 	}
 }
 
-func (r *reserve) create() error {
+func (r *Reserve) release() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.held {
+		return
+	}
+	r.held = false
+	r.cfg.Logger.Error("the disk is full; released half of the reserve file to keep running", "file", r.path, "advice", "run quorumail space")
+	if err := os.Truncate(r.path, r.cfg.HalfBytes); err != nil {
+		r.cfg.Logger.Error("failed to shorten the reserve file", "err", err)
+	}
+}
+
+func (r *Reserve) acquire() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.held || r.failed {
+		return
+	}
+	err := r.create()
+	r.held, r.failed = err == nil, err != nil && !durable.IsNoSpace(err)
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		r.cfg.Logger.Warn("failed to create the reserve file", "file", r.path, "err", err)
+	}
+}
+
+func (r *Reserve) create() error {
 	f, err := vfs.Default.Create(r.path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(os.Chmod(r.path, 0o600), durable.Allocate(f, 2*r.bytes), f.Close()); err != nil {
+	if err = errors.Join(os.Chmod(r.path, 0o600), durable.Allocate(f, 2*r.cfg.HalfBytes), f.Close()); err != nil {
 		return errors.Join(err, os.Remove(r.path))
 	}
 	return nil
@@ -125,8 +120,8 @@ func (r *reserve) create() error {
 
 // MakeRoomToStart releases the reserve if the disk is too full for the stores to replay their logs.
 // It must come before the first write to the data directory.
-func MakeRoomToStart(dataDir string, log *slog.Logger) error {
-	if free, err := durable.FreeBytes(dataDir); err != nil || free >= flushBytes || broken.On(broken.StartReserve) {
+func MakeRoomToStart(dataDir string, freeBytes func() (int64, error), log *slog.Logger) error {
+	if free, err := freeBytes(); err != nil || free >= flushBytes || broken.On(broken.StartReserve) {
 		return nil // opening the stores reports a disk that cannot be used
 	}
 	path := filepath.Join(dataDir, reserveFile)

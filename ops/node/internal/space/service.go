@@ -54,8 +54,6 @@ type Config struct {
 	// BodyDisk is the body directory if it is on another file system than DataDir; default: it is not.
 	BodyDisk     string
 	MinFreeBytes int64
-	// ReserveBytes bounds the reserve file; default 32 MiB. It must cover a flush of the state.
-	ReserveBytes int64
 	// DiskSpace returns the free and the total bytes of the file system that has a path.
 	DiskSpace    func(path string) (free, total uint64, err error)
 	Cluster      Cluster

@@ -168,8 +168,9 @@ func TestReserveIsReleasedOnlyOnAFullDisk(t *testing.T) {
 		held    bool
 	}{{20, false}, {100, true}, {10, true}, {3, false}, {11, false}, {48, true}} {
 		s.freeDisk = step.freeMiB << 20
-		r := s.reserve() // as after a restart
-		s.adjust(r)
+		r := OpenReserve(ReserveConfig{DataDir: s.cfg.DataDir, MinFreeBytes: s.cfg.MinFreeBytes, Logger: s.cfg.Logger, // as after a restart
+			FreeBytes: func() (int64, error) { return int64(s.freeDisk), nil }})
+		r.adjust()
 		n, err := s.measure()
 		if want := step.held && !r.failed; err != nil || (n.ReserveBytes >= 16<<20) != want || step.freeMiB == 3 && !r.failed && n.ReserveBytes != 8<<20 {
 			t.Errorf("%+v: %d bytes, %v", step, n.ReserveBytes, err)
