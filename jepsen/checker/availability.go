@@ -3,19 +3,27 @@ package checker
 import (
 	"cmp"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/quorumail/quorumail/jepsen/history"
 )
 
-// afterwards is how long after a fault a gap or a failed operation still counts as its effect.
-const afterwards = 10 * time.Second
+const (
+	// pauseLimit is how long a healthy, connected quorum may acknowledge no write. The slowest failover,
+	// from a leader whose disk hangs, has a target of 6 seconds on an idle machine.
+	pauseLimit = 10 * time.Second
+	// restartLimit replaces pauseLimit at the end of an outage, when nodes start and replay their logs.
+	restartLimit = 30 * time.Second
+	// onset is how long before a fault the last write may have been acknowledged, for the pause to be its effect.
+	onset = 500 * time.Millisecond
+	// probeLag is how long after the recovery a node may still report a readiness probe that began before it.
+	probeLag = 5 * time.Second
+)
 
-// Gap says how available the system was around one fault.
+// Gap says how available the system was during one period of faults and until the next.
 type Gap struct {
-	Fault   history.Fault
-	Longest time.Duration // without a successful write (delivery, APPEND, STORE, EXPUNGE, MOVE) by any client, in the fault and up to 10 s after, until the next fault
+	Fault   history.Fault // all those that were injected together
+	Longest time.Duration // of the pauses that began in that time: no client had a write acknowledged
 	// FailedOps counts what a client tried more than once in vain: the last Attempt is not OK.
 	FailedOps int
 	// NotRetried counts what was tried once, in vain.
@@ -30,28 +38,68 @@ type Spread struct {
 	FailedOps, NotRetried int
 }
 
-// Availability finds the gap of every fault. The last element is that of the whole run, with an empty name.
+// periods merges the faults that were injected together, which all end at the same moment. They are in order.
+func periods(h *history.History) (merged []history.Fault) {
+	for _, f := range slices.SortedStableFunc(slices.Values(h.Faults), func(a, b history.Fault) int { return cmp.Compare(a.Start, b.Start) }) {
+		if len(merged) == 0 || merged[len(merged)-1].End != f.End {
+			merged = append(merged, f)
+			continue
+		}
+		p := &merged[len(merged)-1]
+		p.Name, p.Nodes, p.Outage = p.Name+" + "+f.Name, slices.Concat(p.Nodes, f.Nodes), p.Outage || f.Outage
+		p.HitLeader = p.HitLeader || f.HitLeader
+	}
+	return merged
+}
+
+// latest returns the index of the last period that began by t, or -1.
+func latest(periods []history.Fault, t time.Duration) int {
+	i, _ := slices.BinarySearchFunc(periods, t+1, func(f history.Fault, t time.Duration) int { return cmp.Compare(f.Start, t) })
+	return i - 1
+}
+
+// pause is the time between two acknowledged writes.
+type pause struct {
+	from, to time.Duration
+	cause    int // the index of a period; -1: it began before the first
+}
+
+func pauses(periods []history.Fault, acknowledged []time.Duration) (all []pause) {
+	for i := 1; i < len(acknowledged); i++ {
+		from, to := acknowledged[i-1], acknowledged[i]
+		all = append(all, pause{from, to, latest(periods, min(from+onset, to-1))})
+	}
+	return all
+}
+
+// Availability finds the gap of every period of faults. Each pause and each failure counts for one of
+// them. The last element is that of the whole run, with an empty name.
 func Availability(h *history.History) []Gap {
 	h = beforeSiteLoss(h)
 	ok, from, to := writes(h)
-	failed := lastFailures(h)
-	gaps := make([]Gap, 0, len(h.Faults)+1)
-	for _, f := range h.Faults {
-		gaps = append(gaps, gapOf(f, f.Start, until(h, f), ok, failed))
+	faults := periods(h)
+	gaps := make([]Gap, len(faults)+1)
+	for i, f := range append(faults, history.Fault{Start: from, End: to}) {
+		gaps[i].Fault = f
 	}
-	whole := gapOf(history.Fault{Start: from, End: to}, from, to, ok, failed)
-	return append(gaps, whole)
-}
-
-// until is when the effects of a fault are over, for what is counted: 10 s after it, or when the next one begins.
-func until(h *history.History, f history.Fault) time.Duration {
-	end := f.End + afterwards
-	for _, next := range h.Faults {
-		if next.Start >= f.End {
-			end = min(end, next.Start)
+	count := func(cause int, add func(*Gap)) {
+		if add(&gaps[len(faults)]); cause >= 0 {
+			add(&gaps[cause])
 		}
 	}
-	return end
+	for _, p := range pauses(faults, ok) {
+		count(p.cause, func(g *Gap) { g.Longest = max(g.Longest, p.to-p.from) })
+	}
+	for _, o := range lastFailures(h) {
+		switch {
+		case o.Invoke > to || o.Return < from:
+		case o.Attempt > 1:
+			count(latest(faults, o.Return), func(g *Gap) { g.FailedOps++ })
+		default:
+			count(latest(faults, o.Return), func(g *Gap) { g.NotRetried++ })
+		}
+	}
+	return gaps
 }
 
 // Quantiles sums up gaps by the names of their faults, sorted by name. The whole run's is left out.
@@ -79,17 +127,13 @@ func Quantiles(gaps []Gap) []Spread {
 	return all
 }
 
-func isWrite(k history.Kind) bool {
-	return slices.Contains([]history.Kind{history.Deliver, history.Append, history.Store, history.Expunge, history.Move, history.Accept, history.Set, history.Book}, k)
-}
-
 // writes are the times of successful writes, sorted, with the first invocation of any write before and the last return of any after them:
 // while nobody writes there is no gap.
 func writes(h *history.History) (ok []time.Duration, from, to time.Duration) {
 	from = forever
 	begins, ends := loadTime(h)
 	for _, o := range h.Ops {
-		if !isWrite(o.Kind) || o.Invoke < begins || o.Invoke > ends {
+		if !o.IsWrite() || o.Invoke < begins || o.Invoke > ends {
 			continue
 		}
 		from, to = min(from, o.Invoke), max(to, o.Return)
@@ -155,38 +199,61 @@ func lastFailures(h *history.History) []*history.Op {
 	return fs
 }
 
-func gapOf(f history.Fault, from, to time.Duration, ok []time.Duration, failed []*history.Op) Gap {
-	g := Gap{Fault: f}
-	for i := sort.Search(len(ok), func(i int) bool { return ok[i] > from }); i < len(ok); i++ {
-		if i > 0 {
-			g.Longest = max(g.Longest, ok[i]-ok[i-1])
-		}
-		if ok[i] >= to {
-			break
-		}
-	}
-	for _, o := range failed {
-		switch {
-		case o.Invoke > to || o.Return < from:
-		case o.Attempt > 1:
-			g.FailedOps++
-		default:
-			g.NotRetried++
-		}
-	}
-	return g
-}
-
-// availability puts the gaps into figures. It is never Failed: what is too long is for whoever reads the table to say.
+// availability judges the pauses and the nodes' readiness. Kinds of violations: "writes refused", "unready".
 func availability(h *history.History) Result {
+	f, faults := &findings{}, periods(h)
+	if h.Run.Probed {
+		ok, _, _ := writes(h)
+		for _, p := range pauses(faults, ok) {
+			judgePause(f, faults, p)
+		}
+	}
 	gaps := Availability(h)
 	whole := gaps[len(gaps)-1]
-	f := &findings{}
-	r := f.result("availability", int(whole.Fault.End-whole.Fault.Start), "", map[string]int{
+	r := f.result("availability", int(whole.Fault.End-whole.Fault.Start), "", map[string]int{"unready near faults": judgeReadiness(f, faults, h.Notes),
 		"faults": len(h.Faults), "failed after retry": whole.FailedOps, "failed without retry": whole.NotRetried})
 	r.Figures = map[string]time.Duration{"longest gap": whole.Longest}
 	for _, s := range Quantiles(gaps) {
 		r.Figures["median gap, "+s.Fault], r.Figures["worst gap, "+s.Fault] = s.Median, s.Worst
 	}
 	return r
+}
+
+// judgePause judges the parts of a pause that lie outside of outages.
+func judgePause(f *findings, faults []history.Fault, p pause) {
+	cause := "no fault"
+	if p.cause >= 0 {
+		cause = faults[p.cause].Name
+	}
+	from, limit := p.from, pauseLimit
+	judge := func(to time.Duration) {
+		if to-from > limit {
+			f.add("writes refused", from, "a healthy, connected quorum acknowledged no write for %s (limit %v), after %s", at(to-from), limit, cause)
+		}
+	}
+	for _, outage := range faults {
+		if outage.Outage && outage.Start < p.to && p.from < outage.End {
+			judge(outage.Start)
+			from, limit = outage.End, restartLimit
+		}
+	}
+	judge(p.to)
+}
+
+// judgeReadiness counts how often a fault explains that a node stopped serving. It must have hit that
+// node, the leader or the quorum. An overload or a failing name server explains nothing.
+func judgeReadiness(f *findings, faults []history.Fault, notes []history.Note) (explained int) {
+	for _, n := range notes {
+		switch {
+		case n.Kind != history.Unready:
+		case slices.ContainsFunc(faults, func(p history.Fault) bool {
+			affected := slices.Contains(p.Nodes, n.Node) || p.HitLeader || p.Outage && len(p.Nodes) > 0
+			return affected && p.Start <= n.At && n.At <= max(p.End, p.Healed)+probeLag
+		}):
+			explained++
+		default:
+			f.add("unready", n.At, "%s stopped serving with no fault near: %s", n.Node, n.Text)
+		}
+	}
+	return explained
 }

@@ -27,7 +27,7 @@ func TestAvailability(t *testing.T) {
 	h.Faults = []history.Fault{
 		{Name: "kill leader", Start: 19500 * time.Millisecond, End: 21 * sec},
 		{Name: "kill leader", Start: 40 * sec, End: 41 * sec},
-		{Name: "pause", Start: 5 * sec, End: 6 * sec},
+		{Name: "pause", Start: 50 * sec, End: 51 * sec},
 	}
 	h.Ops[19].Attempt = 2 // at 20 s, tried again in vain
 	gaps := Availability(h)
@@ -78,5 +78,57 @@ func TestRetriedOperationHasNotFailed(t *testing.T) {
 	whole := Availability(h)[0]
 	if whole.FailedOps != 1 || whole.NotRetried != 0 {
 		t.Errorf("got %+v", whole)
+	}
+}
+
+func TestEachPauseHasOneCause(t *testing.T) {
+	h := everySecond(60, 20*sec, 26*sec)
+	h.Faults = []history.Fault{
+		{Name: "earlier", Start: 15 * sec, End: 18 * sec},
+		{Name: "cause", Start: 19200 * time.Millisecond, End: 22 * sec},
+		{Name: "beside it", Start: 19300 * time.Millisecond, End: 22 * sec},
+		{Name: "later", Start: 25 * sec, End: 27 * sec},
+	}
+	var got []string
+	for _, g := range Availability(h) {
+		got = append(got, g.Fault.Name+" "+g.Longest.String())
+	}
+	if want := []string{"earlier 1s", "cause + beside it 7s", "later 1s", " 7s"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestQuorumMustAcceptWrites(t *testing.T) {
+	for name, c := range map[string]struct {
+		fault history.Fault
+		until time.Duration // no write from 19 s until then
+		want  Verdict
+	}{
+		"a short pause":             {history.Fault{Start: 19 * sec, End: 40 * sec}, 29 * sec, Passed},
+		"a long pause":              {history.Fault{Start: 19 * sec, End: 40 * sec}, 30 * sec, Failed},
+		"before any fault":          {history.Fault{Start: 80 * sec, End: 81 * sec}, 30 * sec, Failed},
+		"without a quorum":          {history.Fault{Start: 19 * sec, End: 40 * sec, Outage: true}, 70 * sec, Passed},
+		"long after the outage":     {history.Fault{Start: 19 * sec, End: 40 * sec, Outage: true}, 71 * sec, Failed},
+		"long before the outage":    {history.Fault{Start: 30 * sec, End: 40 * sec, Outage: true}, 41 * sec, Failed},
+		"after an outage has ended": {history.Fault{Start: 5 * sec, End: 10 * sec, Outage: true}, 30 * sec, Failed},
+	} {
+		h := everySecond(90, 20*sec, c.until)
+		h.Run.Probed, h.Faults = true, []history.Fault{c.fault}
+		if r := availability(h); r.Verdict != c.want {
+			t.Errorf("%s: %s %v", name, r.Verdict, r.Violations)
+		}
+	}
+}
+
+func TestNodesBecomeUnreadyOnlyNearFaults(t *testing.T) {
+	for at, want := range map[time.Duration]Verdict{5 * sec: Failed, 11 * sec: Passed, 19 * sec: Passed, 21 * sec: Failed, 35 * sec: Failed, 45 * sec: Passed, 55 * sec: Failed} {
+		h := everySecond(60, 0, 0)
+		h.Faults = []history.Fault{{Name: "halves", Nodes: []string{"n1"}, HitLeader: true, Start: 10 * sec, End: 12 * sec, Healed: 15 * sec},
+			{Name: "itself", Nodes: []string{"n2"}, Start: 44 * sec, End: 45 * sec}, {Name: "a follower", Nodes: []string{"n1"}, Start: 54 * sec, End: 55 * sec},
+			{Name: "overload", Start: 30 * sec, End: 40 * sec}}
+		h.Notes = []history.Note{{At: at, Node: "n2", Kind: history.Unready}}
+		if r := availability(h); r.Verdict != want {
+			t.Errorf("at %v: %s %v", at, r.Verdict, r.Violations)
+		}
 	}
 }

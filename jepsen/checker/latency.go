@@ -29,7 +29,7 @@ type Latency struct {
 func Latencies(h *history.History) []Latency {
 	type samples struct{ before, during []time.Duration }
 	by := map[string]*samples{}
-	for _, f := range h.Faults {
+	for _, f := range periods(h) {
 		s := by[f.Name]
 		if s == nil {
 			s = &samples{}
@@ -37,7 +37,7 @@ func Latencies(h *history.History) []Latency {
 		}
 		quiet := quietBefore(h, f)
 		for _, o := range h.Ops {
-			if !isWrite(o.Kind) || o.Outcome != history.OK {
+			if !o.IsWrite() || o.Outcome != history.OK {
 				continue
 			}
 			switch took := o.Return - o.Invoke; {

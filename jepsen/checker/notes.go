@@ -8,13 +8,18 @@ import (
 	"github.com/quorumail/quorumail/jepsen/history"
 )
 
-// Hashes judges Notes of kind "hash": at one applied index every node has the same state. Kind of violations: "state differs".
+// Hashes judges Notes of kind "hash" and history.Compared: at one applied index every node has the same state. Kind of violations: "state differs".
 func Hashes(h *history.History) Result {
 	f := &findings{}
 	first := map[uint64]*history.Note{}
-	looked, compared := 0, 0
+	looked, compared, rounds := 0, 0, 0
 	for i := range h.Notes {
 		n := &h.Notes[i]
+		if n.Kind == history.Compared {
+			if rounds++; n.Text != "" {
+				f.add("state differs", n.At, "during the run: %s", n.Text)
+			}
+		}
 		if n.Kind != "hash" {
 			continue
 		}
@@ -29,11 +34,11 @@ func Hashes(h *history.History) Result {
 			f.add("state differs", n.At, "at index %d %s has %s and %s has %s", n.Index, old.Node, old.Text, n.Node, n.Text)
 		}
 	}
-	return f.result("hashes", looked, "", map[string]int{"hashes": looked, "compared": compared})
+	return f.result("hashes", looked+rounds, "", map[string]int{"comparisons during the run": rounds, "hashes": looked, "compared": compared})
 }
 
 // alarm is what no node may print. Numbers of goroutines are only in the dumps of the runtime.
-var alarm = regexp.MustCompile(`(?i:\bpanic\b|\binvariant\b)|DATA RACE|fatal error:|^goroutine \d+ \[`)
+var alarm = regexp.MustCompile(`(?i:\bpanic\b|\binvariant\b)|DATA RACE|state differs from the majority|fatal error:|^goroutine \d+ \[`)
 
 // Logs judges Notes of kind "log", one per line of a node's output: no panic, no race, no broken invariant; and those of kind "ended": a
 // node ends by itself only when a fault hit it that may end nodes. Kinds of violations: "log line", "ended".

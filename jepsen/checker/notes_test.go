@@ -9,7 +9,7 @@ import (
 
 // A node may end by itself only after a fault that may end it, and before the next period of faults.
 func TestNodesEndOnlyByFaults(t *testing.T) {
-	full := history.Fault{Name: "disk full on one", Nodes: []string{"n1"}, Start: 10, End: 20, Ends: true}
+	full := history.Fault{Name: "writes fail", Nodes: []string{"n1"}, Start: 10, End: 20, Ends: true}
 	killed := history.Fault{Name: "kill one", Nodes: []string{"n2"}, Start: 12, End: 20}
 	later := history.Fault{Name: "halves", Nodes: []string{"n1", "n2", "n3"}, Start: 30, End: 40}
 	for name, c := range map[string]struct {

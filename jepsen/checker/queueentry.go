@@ -112,8 +112,8 @@ func (e *queueEntry) count(nodes []string) {
 }
 
 // notCrashes are words of faults after which nobody takes up what a node was sending: it is the name servers, the sites, the scanner or the clients that fail,
-// or something is slow. A node that is restarted waits for the last answers; and that gossip does not get through says nothing of a node.
-var notCrashes = []string{"name server", "site", "scanner", "slow disk", "slow clients", "restart", "gossip"}
+// or something is slow or full. A node that is restarted waits for the last answers; and that gossip does not get through says nothing of a node.
+var notCrashes = []string{"name server", "site", "scanner", "slow disk", "slow clients", "restart", "gossip", "overload", "disk full on", "no space"}
 
 // crashesOf keeps the faults after which another node, or the same one again, takes up what a node was sending: those that end it, stop it, cut
 // it off or keep it from writing what came of an attempt. One that does so several times, one after the other, is there as often.

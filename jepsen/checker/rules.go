@@ -16,6 +16,13 @@ import (
 func Rules(h *history.History) Result {
 	j := &rulesJudge{sent: map[addressed]*history.Op{}, forwards: map[addressed]bool{}, finals: map[string]*finalView{},
 		counts: map[string]int{"acknowledged": 0}}
+	j.unanswered = map[string]bool{}
+	for _, n := range h.Notes {
+		if n.Kind == history.Unanswered {
+			j.unanswered[n.Text] = true
+			j.counts["answers withheld without a scanner"]++
+		}
+	}
 	ops := splitRules(h, true).Ops
 	for i := range ops {
 		j.noteSent(&ops[i])
@@ -52,11 +59,12 @@ func splitRules(h *history.History, ruled bool) *history.History {
 
 type rulesJudge struct {
 	findings
-	sent     map[addressed]*history.Op // the attempt that was acknowledged, else one that may have taken effect
-	forwards map[addressed]bool
-	finals   map[string]*finalView // by node
-	counts   map[string]int
-	why      string
+	sent       map[addressed]*history.Op // the attempt that was acknowledged, else one that may have taken effect
+	forwards   map[addressed]bool
+	finals     map[string]*finalView // by node
+	unanswered map[string]bool       // by queue id
+	counts     map[string]int
+	why        string
 }
 
 // finalView is what one node shows in the end.
@@ -128,7 +136,7 @@ func (j *rulesJudge) final(node string, v *finalView) {
 			kind = "not forwarded"
 		case !filed && forwarded:
 			kind = "only forwarded"
-		case filed && v.answers[o.Answer] == 0:
+		case filed && v.answers[o.Answer] == 0 && !j.unanswered[o.Value]:
 			kind = "not answered"
 		default:
 			continue

@@ -34,7 +34,7 @@ func Tier(h *history.History) Result {
 		why = "no message was moved to the object store"
 	}
 	failedWrites := slices.DeleteFunc(slices.Clone(h.Ops), func(o history.Op) bool {
-		return !isWrite(o.Kind) || o.Outcome == history.OK || o.Error == history.Undone
+		return !o.IsWrite() || o.Outcome == history.OK || o.Error == history.Undone
 	})
 	for _, read := range refusedReads(h) {
 		counts["reads refused"]++

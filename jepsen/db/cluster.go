@@ -34,7 +34,7 @@ type Config struct {
 	LogStore        string                                 // raft.log_store; default "wal"
 	Heartbeat       time.Duration                          // raft.heartbeat; default 250 ms, the program's own default
 	SnapshotEntries int                                    // raft.snapshot_entries; default 256, so that logs are cut within a run
-	MinFreeDisk     string                                 // limits.min_free_disk; default "16MiB"
+	MinFreeDisk     string                                 // limits.min_free_disk; default "64MiB", the least with a reserve file of the full size
 	NameServer      string                                 // whom the nodes ask where mail for elsewhere goes; "": as the machine says, and there are no sites
 	RemotePort      int                                    // with a NameServer, delivery.port; default 25
 	HTTPS           bool                                   // the configuration names the listener https, which earlier versions of the program do not know
@@ -55,7 +55,7 @@ func (c Config) withDefaults() Config {
 		c.SnapshotEntries = 256
 	}
 	if c.MinFreeDisk == "" {
-		c.MinFreeDisk = "16MiB"
+		c.MinFreeDisk = "64MiB"
 	}
 	if c.RemotePort == 0 {
 		c.RemotePort = 25
@@ -65,7 +65,8 @@ func (c Config) withDefaults() Config {
 
 // Cluster is the system under test. Its methods may be called from several goroutines; what is done to one node is done by one at a time.
 type Cluster struct {
-	cfg Config
+	cfg      Config
+	compared time.Time // by CompareStates
 
 	mu    sync.Mutex
 	nodes []*Node   // in the order of their first starts; those that left are not among them

@@ -5,8 +5,9 @@ import (
 	"regexp"
 )
 
-// broken finds lines that no fault excuses: a panic, also one that the program caught and logged, a data race, an invariant that does not hold.
-var broken = regexp.MustCompile(`(?i)\bpanic\b|^fatal error: |DATA RACE|invariant|^goroutine \d+ \[`)
+// broken finds lines that no fault excuses: a panic, also one that the program caught and logged, a data race, an invariant that does not hold,
+// a state that had to be rebuilt.
+var broken = regexp.MustCompile(`(?i)\bpanic\b|^fatal error: |DATA RACE|state differs from the majority|invariant|^goroutine \d+ \[`)
 
 // suspicious are the lines of a log that a checker shall see, each kind of trace by its first line.
 func suspicious(log []byte) []string {
@@ -38,7 +39,7 @@ func (n *Node) refused() bool { return replaceMe.Match(n.sinceStart()) }
 func (n *Node) Logged(text string) bool { return bytes.Contains(n.sinceStart(), []byte(text)) }
 
 // reasons are words of a node that ends because its disk is damaged or fails, and says so.
-var reasons = regexp.MustCompile(`damaged|corrupt|checksum|lost|anew|replace this node|the next start|input/output error|no space left`)
+var reasons = regexp.MustCompile(`damaged|corrupt|checksum|lost|anew|replace this node|the next start|input/output error`)
 
 // SaysWhy tells whether a node that ended by itself gave a reason that an operator can act on.
 func (n *Node) SaysWhy() bool {

@@ -420,6 +420,11 @@ func (n *Node) WaitReady(ctx context.Context) error {
 	})
 }
 
+// AwaitQuorum waits until the node follows a leader and has applied what is committed, whether it accepts mail or not.
+func (n *Node) AwaitQuorum(ctx context.Context) error {
+	return n.waitStatus(ctx, "be part of a quorum", func(s client.Status) bool { return s.Leader != "" && s.Commit > 0 && s.Applied >= s.Commit })
+}
+
 // revive waits until the node serves, and starts it again when it ends: the error is ErrEnded when it says that it has to be replaced, or
 // does not last.
 func (n *Node) revive(ctx context.Context) error {

@@ -1,6 +1,9 @@
 package history
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Outcome is what the client knows when an operation ends.
 type Outcome string
@@ -78,6 +81,11 @@ type Op struct {
 	Archive []ArchiveEntry `json:"archive,omitempty"` // of ArchiveRead
 }
 
+// IsWrite reports whether the operation changes mail or calendars.
+func (o *Op) IsWrite() bool {
+	return slices.Contains([]Kind{Deliver, Append, Store, Expunge, Move, Accept, Set, Book}, o.Kind)
+}
+
 // Mailbox is what a client saw of a mailbox in one read.
 type Mailbox struct {
 	UIDValidity   uint32    `json:"uidvalidity"`
@@ -97,14 +105,17 @@ type Message struct {
 
 // Fault is one fault that a nemesis caused.
 type Fault struct {
-	Name   string        `json:"name"`            // such as "kill leader"
-	Nodes  []string      `json:"nodes,omitempty"` // whom it hit
-	Start  time.Duration `json:"start"`
-	End    time.Duration `json:"end"`              // when it was over or undone
-	Healed time.Duration `json:"healed,omitempty"` // when the cluster had recovered from it, or the run gave up
-	Detail string        `json:"detail,omitempty"`
-	Ends   bool          `json:"ends,omitempty"`  // the nodes that it hit may end by themselves, until the next fault
-	Error  string        `json:"error,omitempty"` // why it was not caused as planned, or only in part
+	Name      string        `json:"name"`            // such as "kill leader"
+	Nodes     []string      `json:"nodes,omitempty"` // whom it hit
+	Start     time.Duration `json:"start"`
+	End       time.Duration `json:"end"`              // when it was over or undone
+	Healed    time.Duration `json:"healed,omitempty"` // when the cluster had recovered from it, or the run gave up
+	Detail    string        `json:"detail,omitempty"`
+	Ends      bool          `json:"ends,omitempty"`       // the nodes that it hit may end by themselves, until the next fault
+	HitLeader bool          `json:"hit_leader,omitempty"` // or no leader was known before it
+	// Outage says that this fault, with those beside it, may leave no healthy, connected quorum until its end.
+	Outage bool   `json:"outage,omitempty"`
+	Error  string `json:"error,omitempty"` // why it was not caused as planned, or only in part
 }
 
 // MajorityLost names the fault after which one node is recovered as a cluster with a new identity.
@@ -124,6 +135,16 @@ const (
 	LoadBegins = "load begins"
 	LoadEnds   = "load ends"
 )
+
+// Unready is the kind of a Note that a node has logged that it stopped serving.
+const Unready = "unready"
+
+// Unanswered is the kind of a Note with the queue id of a message whose trace says that its auto-reply
+// was withheld, because the scanner was down.
+const Unanswered = "unanswered"
+
+// Compared is the kind of a Note that the nodes have compared their states. Text is empty if they agree.
+const Compared = "compared"
 
 // Untested is the kind of a Note about something that the run was asked to test and did not.
 const Untested = "untested"
@@ -153,7 +174,8 @@ type Run struct {
 	Nemesis  []string      `json:"nemesis"`
 	Nodes    int           `json:"nodes"`
 	Time     time.Duration `json:"time"`
-	Args     []string      `json:"args"`    // of "jepsen run", which repeats it
-	Version  string        `json:"version"` // of the program under test
+	Args     []string      `json:"args"`             // of "jepsen run", which repeats it
+	Version  string        `json:"version"`          // of the program under test
+	Probed   bool          `json:"probed,omitempty"` // all faults are recorded, and each node is offered mail during a pause
 	Began    time.Time     `json:"began"`
 }

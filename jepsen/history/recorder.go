@@ -35,6 +35,8 @@ type Recorder struct {
 	w   *bufio.Writer
 	err error // the first
 	h   History
+
+	lastWrite time.Duration
 }
 
 // NewRecorder starts a run's clock. Lines go to w, which may be nil.
@@ -58,6 +60,16 @@ func (r *Recorder) Op(o Op) {
 	defer r.mu.Unlock()
 	r.h.Ops = append(r.h.Ops, o)
 	r.write(line{Op: &o})
+	if o.Outcome == OK && o.IsWrite() {
+		r.lastWrite = max(r.lastWrite, o.Return)
+	}
+}
+
+// LastWrite returns when the latest write was acknowledged.
+func (r *Recorder) LastWrite() time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.lastWrite
 }
 
 // Fault records a fault that is over.

@@ -65,7 +65,7 @@ func waitOther(ctx context.Context, t *Target, but *db.Node) (*db.Node, error) {
 func snapshotSenderKilled(ctx context.Context, t *Target) (Done, error) {
 	leader, follower, undo, err := leaveBehind(ctx, t)
 	if err != nil {
-		return Done{Undo: undo}, err
+		return notLeftBehind(follower, undo), err
 	}
 	d := Done{Nodes: []string{leader.Name(), follower.Name()}, Undo: undo, Detail: "leader " + leader.Name() + ", follower " + follower.Name()}
 	if err := undo(ctx); err != nil {
@@ -80,7 +80,7 @@ func snapshotSenderKilled(ctx context.Context, t *Target) (Done, error) {
 func laggardLeads(ctx context.Context, t *Target) (Done, error) {
 	leader, follower, undo, err := leaveBehind(ctx, t)
 	if err != nil {
-		return Done{Undo: undo}, err
+		return notLeftBehind(follower, undo), err
 	}
 	d := Done{Nodes: []string{leader.Name(), follower.Name()}, Undo: undo, Detail: follower.Name() + " was behind"}
 	if err := undo(ctx); err != nil {
@@ -94,6 +94,14 @@ func laggardLeads(ctx context.Context, t *Target) (Done, error) {
 		}
 	}
 	return d, nil
+}
+
+// notLeftBehind is what remains of a scenario whose follower, if there is one, was only cut off.
+func notLeftBehind(follower *db.Node, undo func(context.Context) error) Done {
+	if follower == nil {
+		return Done{Undo: undo}
+	}
+	return Done{Nodes: []string{follower.Name()}, Undo: undo}
 }
 
 // leaveBehind cuts a follower off until the log it lacks must have been cut: the leader has taken more entries than a log keeps. It is an

@@ -44,7 +44,7 @@ func onClock(name string, draw func(*rand.Rand) spoiling) Fault {
 	return Fault{Name: name, Family: "clock", Inject: func(ctx context.Context, t *Target) (Done, error) {
 		n := t.Cluster.Random(t.Rand)
 		s := draw(t.Rand)
-		d := Done{Nodes: []string{n.Name()}, Detail: s.text}
+		d := Done{Nodes: []string{n.Name()}, Down: none, Detail: s.text}
 		pid := n.PID()
 		if pid == 0 {
 			return d, fmt.Errorf("%s does not run", n.Name())

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,14 +21,17 @@ func diskFaults() []Fault {
 		onOneDisk("fsync of the bodies fails", disk.ForgetSync(disk.Bodies)),
 		onOneDisk("writes fail", disk.FailWrite(disk.All)),
 		onOneDisk("reads of bodies fail", disk.FailRead(disk.Bodies)),
-		onOneDisk("no space at all", disk.NoSpace(disk.All)),
 		onOneDisk("slow disk", disk.SlowSync(disk.All, 200*time.Millisecond)),
 		onOneDisk("reads of bodies get bits wrong", disk.FlipRead(disk.Bodies, 0.2)),
-		{Name: "disk full on one", Family: "disk", Ends: true, Inject: func(_ context.Context, t *Target) (Done, error) {
-			return fill(t.Cluster.Random(t.Rand))
+		{Name: "disk full on one", Family: "disk", Inject: func(_ context.Context, t *Target) (Done, error) {
+			return fill(almostNothing, t.Cluster.Random(t.Rand))
 		}},
-		{Name: "disk full on all", Family: "disk", Heavy: true, Ends: true, Inject: func(_ context.Context, t *Target) (Done, error) {
-			return fill(t.Cluster.Nodes()...)
+		{Name: "no space at all", Family: "disk", Inject: func(_ context.Context, t *Target) (Done, error) {
+			return fill(0, t.Cluster.Random(t.Rand))
+		}},
+		{Name: "kill all on full disks", Family: "disk", Heavy: true, Planned: true, Inject: restartOnFullDisks},
+		{Name: "disk full on all", Family: "disk", Heavy: true, Inject: func(_ context.Context, t *Target) (Done, error) {
+			return fill(almostNothing, t.Cluster.Nodes()...)
 		}},
 	}
 }
@@ -55,6 +59,9 @@ func damages(f disk.Fault) bool { return f.Rule.Forget || f.Rule.Short }
 // something, for only then it shows whether it noticed. The general healing starts it again.
 func inject(t *Target, n *db.Node, f disk.Fault) (Done, error) {
 	d := Done{Nodes: []string{n.Name()}, Detail: f.Name}
+	if f.Rule.Delay > 0 {
+		d.Down = none
+	}
 	undo, err := n.Volume().Inject(f)
 	if err != nil {
 		return d, notHere(err)
@@ -77,8 +84,25 @@ func notHere(err error) error {
 	return err
 }
 
-// fill leaves less space than the program wants to have free.
-func fill(nodes ...*db.Node) (Done, error) {
+// almostNothing is less space than the program wants to have free.
+const almostNothing = 4 << 20
+
+// restartOnFullDisks requires the nodes to start and to agree on a leader before there is space again.
+func restartOnFullDisks(ctx context.Context, t *Target) (Done, error) {
+	nodes := t.Cluster.Voters()
+	kill(nodes...)
+	d, err := fill(0, nodes...)
+	for _, n := range nodes {
+		err = cmp.Or(err, n.Start(ctx))
+	}
+	for _, n := range nodes {
+		err = cmp.Or(err, n.AwaitQuorum(ctx))
+	}
+	return d, err
+}
+
+// fill has another program take all but freeBytes of the disks, until the fault is over.
+func fill(freeBytes int64, nodes ...*db.Node) (Done, error) {
 	d := Done{Nodes: nameList(nodes)}
 	var undo []func() error
 	d.Undo = func(context.Context) error {
@@ -89,7 +113,7 @@ func fill(nodes ...*db.Node) (Done, error) {
 		return errors.Join(errs...)
 	}
 	for _, n := range nodes {
-		back, err := n.Volume().Fill(4 << 20)
+		back, err := n.Volume().Fill(freeBytes)
 		if err != nil {
 			return d, notHere(err)
 		}

@@ -6,14 +6,18 @@ import "context"
 func FrontEndFaults() []Fault {
 	return []Fault{
 		{Name: "kill front end", Family: "front end", Inject: func(_ context.Context, t *Target) (Done, error) {
-			return kill(t.Cluster.FrontEnd()), nil
+			d := kill(t.Cluster.FrontEnd())
+			d.Down = everyNode(t)
+			return d, nil
 		}},
 		{Name: "restart front end", Family: "front end", Inject: func(ctx context.Context, t *Target) (Done, error) {
-			return restart(ctx, t.Cluster.FrontEnd())
+			d, err := restart(ctx, t.Cluster.FrontEnd())
+			d.Down = everyNode(t)
+			return d, err
 		}},
 		{Name: "front end thrown away", Family: "front end", Inject: func(_ context.Context, t *Target) (Done, error) {
 			n := t.Cluster.FrontEnd()
-			return Done{Nodes: []string{n.Name()}}, n.Destroy() // the general healing lets another join
+			return Done{Nodes: []string{n.Name()}, Down: everyNode(t)}, n.Destroy() // the general healing lets another join
 		}},
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 // All is every fault that there is.
 func All() []Fault {
-	return slices.Concat(processFaults(), powerFaults(), networkFaults(), diskFaults(), rotFaults(), clockFaults(), resourceFaults(), memberFaults(), addressFaults(), upgradeFaults(), aimedFaults(), nameServerFaults(), siteFaults(),
+	return slices.Concat(processFaults(), powerFaults(), networkFaults(), diskFaults(), rotFaults(), revertFaults(), clockFaults(), resourceFaults(), memberFaults(), addressFaults(), upgradeFaults(), aimedFaults(), nameServerFaults(), siteFaults(),
 		scannerFaults(), maintenanceFaults(), witnessFaults(), replicaFaults(), tierFaults())
 }
 
@@ -32,9 +32,10 @@ var sets = map[string][]string{
 	"scanner":   {"scanner dies", "scanner hangs", "scanner is slow"},
 	"sites":     {"sites are down", "sites are busy", "sites do not answer the data", "sites are slow", "sites think while nodes restart", ownerKilledName},
 	"disk": {"leader's log hangs", "leader's disk hangs", "fsync of leader's log fails", "fsync of the state fails", "fsync of the bodies fails", "writes fail", "reads of bodies fail",
-		"no space at all", "slow disk", "reads of bodies get bits wrong", "disk full on one", "disk full on all"},
+		"no space at all", "slow disk", "reads of bodies get bits wrong", "disk full on one", "disk full on all", "kill all on full disks"},
 	"network": {"leader hears nobody", "nobody hears leader", "lossy", "jitter", "slow network", "slow follower", "slow clients", "grey: no Raft", "grey: no gossip", "no gossip between any nodes",
 		"back behind a line of 1 Mbit/s", "flapping links"},
+	"revert":  namesOf(revertFaults()),
 	"address": {"one node moves to another address", "all nodes move to other addresses"},
 	"upgrade": {"upgrade or downgrade one", "rolling downgrade and upgrade", "rolling upgrade"},
 	"witness": {"store node down and then the other's disk lost", "witness elected", "witness's disk full"},

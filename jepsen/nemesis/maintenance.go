@@ -46,7 +46,7 @@ func drainAndKill(ctx context.Context, t *Target) (Done, error) {
 // rollingUpgrade drains each node, restarts it with the program under test, and undrains it.
 func rollingUpgrade(ctx context.Context, t *Target) (Done, error) {
 	nodes := some(t, len(t.Cluster.Nodes()))
-	d := Done{Nodes: nameList(nodes)}
+	d := Done{Nodes: nameList(nodes), Down: oneAtATime(t)}
 	for _, n := range nodes {
 		if err := n.Roll(ctx, t.Cluster.Bin()); err != nil {
 			return d, err

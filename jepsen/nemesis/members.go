@@ -74,6 +74,7 @@ func killDuringJoin(ctx context.Context, t *Target) (Done, error) {
 	pause(ctx, 300*time.Millisecond+t.upTo(1500))
 	if leader, err := t.Cluster.Leader(ctx); err == nil && leader != n {
 		d.Detail = "the leader " + leader.Name() + " was killed during the join of " + n.Name()
+		d.Down = []string{n.Name(), leader.Name()}
 		leader.Kill()
 		if err := leader.Start(ctx); err != nil {
 			return d, errors.Join(err, <-again)

@@ -15,6 +15,7 @@ import (
 	"github.com/quorumail/quorumail/jepsen/db"
 	"github.com/quorumail/quorumail/jepsen/history"
 	"github.com/quorumail/quorumail/jepsen/lab"
+	"github.com/quorumail/quorumail/jepsen/net"
 	"github.com/quorumail/quorumail/jepsen/scanner"
 	"github.com/quorumail/quorumail/jepsen/site"
 )
@@ -33,11 +34,16 @@ type Target struct {
 	Tier    *Tier            // nil: there is no object store
 	// Send offers one message to a node and records it. It returns nil if the message was acknowledged.
 	Send func(ctx context.Context, n client.Node, sizeBytes int) error
+	// Overload offers more work than the cluster can do, until ctx ends. It may be nil.
+	Overload func(ctx context.Context)
 }
 
 // Done is a fault that was caused.
 type Done struct {
-	Nodes  []string // whom it hit
+	Nodes []string // whom it hit
+	// Down are the nodes that may be out of service at the same time; nil: all of Nodes.
+	Down   []string
+	Links  net.Plan // what it does to the network
 	Detail string
 	Undo   func(context.Context) error // nil when the general healing (nodes that do not run are started) undoes it
 }
@@ -172,6 +178,7 @@ func onePeriod(ctx context.Context, t *Target, faults []Fault, s Schedule) error
 	// What is begun is done, and healed, also when the time is over meanwhile.
 	doing, end := patient(context.WithoutCancel(ctx), t.Cluster, s.Heal)
 	defer end()
+	harm := newHarm(doing, t.Cluster)
 	for _, f := range faults {
 		at := t.History.Now()
 		done, err := f.Inject(doing, t)
@@ -188,6 +195,7 @@ func onePeriod(ctx context.Context, t *Target, faults []Fault, s Schedule) error
 			fault.Error = err.Error()
 		}
 		running = append(running, fault)
+		harm.add(done)
 		if errors.Is(err, ErrUntested) {
 			t.untested(f.Name + ": " + err.Error())
 		} else if errors.Is(err, ErrLost) || err != nil && f.Planned {
@@ -195,9 +203,15 @@ func onePeriod(ctx context.Context, t *Target, faults []Fault, s Schedule) error
 			break
 		}
 	}
+	for i := range running {
+		running[i].Outage, running[i].HitLeader = !harm.leavesQuorum(), harm.mayHaveHitLeader(running[i].Nodes)
+	}
 	hold := time.Duration(float64(s.Hold) * (0.5 + t.Rand.Float64()))
 	if lost == nil {
 		pause(ctx, hold)
+	}
+	if lost == nil && harm.leavesQuorum() {
+		t.awaitWrite(doing)
 	}
 	healing, healed := patient(context.WithoutCancel(ctx), t.Cluster, s.Heal)
 	defer healed()
@@ -212,6 +226,18 @@ func onePeriod(ctx context.Context, t *Target, faults []Fault, s Schedule) error
 		pause(ctx, time.Duration(float64(hold)*s.Quiet/(1-s.Quiet)))
 	}
 	return nil
+}
+
+// writePatience is longer than the checker lets a quorum refuse writes.
+const writePatience = 12 * time.Second
+
+// awaitWrite holds the faults until a write is acknowledged. Their end would hide that there was no failover.
+func (t *Target) awaitWrite(ctx context.Context) {
+	for since := t.History.Now(); t.History.Now()-since < writePatience && ctx.Err() == nil; pause(ctx, 20*time.Millisecond) {
+		if last := t.History.LastWrite(); last == 0 || last > since { // 0: there are no clients
+			return
+		}
+	}
 }
 
 // heal undoes faults, the last one first, and waits until the cluster is whole, unless it is known that it never will be.
@@ -237,7 +263,10 @@ func heal(ctx context.Context, t *Target, undo []func(context.Context) error, ru
 		}
 		t.History.Fault(f)
 	}
-	return errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	return t.Cluster.CompareStates(ctx)
 }
 
 func names(faults []history.Fault) string {

@@ -130,7 +130,7 @@ func apply(sw *net.Switch, p net.Plan) (Done, error) {
 	if err := sw.Replace(p); err != nil {
 		return Done{}, err
 	}
-	return Done{Nodes: ends(p), Detail: links(p), Undo: func(context.Context) error { sw.Heal(); return nil }}, nil
+	return Done{Nodes: ends(p), Down: none, Links: p, Detail: links(p), Undo: func(context.Context) error { sw.Heal(); return nil }}, nil
 }
 
 // ends are the nodes of a plan's links.

@@ -128,5 +128,7 @@ func restart(ctx context.Context, nodes ...*db.Node) (Done, error) {
 
 // rolling restarts every node in turn, as an upgrade does.
 func rolling(ctx context.Context, t *Target) (Done, error) {
-	return restart(ctx, t.Cluster.Nodes()...)
+	d, err := restart(ctx, t.Cluster.Nodes()...)
+	d.Down = oneAtATime(t)
+	return d, err
 }

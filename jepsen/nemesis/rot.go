@@ -88,6 +88,7 @@ func rotNextLeader(ctx context.Context, t *Target) (Done, error) {
 	}
 	d, err := rotOne(ctx, t, rest[t.Rand.IntN(len(rest))], disk.Log)
 	leader.Kill()
+	d.Down = append([]string{leader.Name()}, d.Nodes...)
 	d.Detail += "; then the leader " + leader.Name() + " was killed"
 	return d, err
 }

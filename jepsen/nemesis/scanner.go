@@ -23,6 +23,10 @@ func onScanner(name string, f scanner.Fault) Fault {
 			return Done{}, fmt.Errorf("%w: there is no scanner without --checks", ErrNotHere)
 		}
 		t.Scanner.Fail(f)
-		return Done{Undo: func(context.Context) error { t.Scanner.Fail(scanner.Fault{}); return nil }}, nil
+		d := Done{Undo: func(context.Context) error { t.Scanner.Fail(scanner.Fault{}); return nil }}
+		if f.Dead || f.Hung {
+			d.Down = everyNode(t)
+		}
+		return d, nil
 	}}
 }

@@ -82,7 +82,7 @@ func restartWhileSitesThink(ctx context.Context, t *Target) (Done, error) {
 	if len(t.Sites) == 0 {
 		return Done{}, fmt.Errorf("%w: there are no sites", ErrNotHere)
 	}
-	d := Done{Nodes: nameList(t.Cluster.Nodes()), Detail: fmt.Sprintf("%v after each final dot", thinking), Undo: func(context.Context) error {
+	d := Done{Nodes: nameList(t.Cluster.Nodes()), Down: oneAtATime(t), Detail: fmt.Sprintf("%v after each final dot", thinking), Undo: func(context.Context) error {
 		for _, s := range t.Sites {
 			s.Fail(site.Fault{})
 		}

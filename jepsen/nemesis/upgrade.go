@@ -35,7 +35,7 @@ func downAndUp(ctx context.Context, t *Target) (Done, error) {
 		return Done{}, errNoOld
 	}
 	nodes := some(t, len(t.Cluster.Nodes()))
-	d := Done{Nodes: nameList(nodes), Detail: "down to the old program in this order", Undo: func(ctx context.Context) error {
+	d := Done{Nodes: nameList(nodes), Down: oneAtATime(t), Detail: "down to the old program in this order", Undo: func(ctx context.Context) error {
 		for i := len(nodes) - 1; i >= 0; i-- {
 			if err := change(ctx, nodes[i], t.Cluster.Bin()); err != nil {
 				return err

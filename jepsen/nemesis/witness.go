@@ -16,9 +16,9 @@ import (
 // that it reached its situation (ErrUntested). Any other error is a violated guarantee.
 func witnessFaults() []Fault {
 	return []Fault{
-		onTrio("store node down and then the other's disk lost", false, trio.downThenDiskLost),
-		onTrio("witness elected", false, trio.witnessElected),
-		onTrio("witness's disk full", true, trio.witnessFull),
+		onTrio("store node down and then the other's disk lost", trio.downThenDiskLost),
+		onTrio("witness elected", trio.witnessElected),
+		onTrio("witness's disk full", trio.witnessFull),
 	}
 }
 
@@ -28,8 +28,8 @@ type trio struct {
 	stays, away, witness *db.Node
 }
 
-func onTrio(name string, ends bool, scenario func(trio, context.Context, *Done) error) Fault {
-	return Fault{Name: name, Family: "process", Heavy: true, Planned: true, Ends: ends, Needs: db.Witness, Inject: func(ctx context.Context, t *Target) (Done, error) {
+func onTrio(name string, scenario func(trio, context.Context, *Done) error) Fault {
+	return Fault{Name: name, Family: "process", Heavy: true, Planned: true, Needs: db.Witness, Inject: func(ctx context.Context, t *Target) (Done, error) {
 		stores, witnesses := t.Cluster.Stores(), t.Cluster.WithRole(db.Witness)
 		if len(stores) != 2 || len(witnesses) != 1 {
 			return Done{}, fmt.Errorf("%w: it needs two store nodes and a witness", ErrNotHere)

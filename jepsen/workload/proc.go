@@ -33,6 +33,7 @@ type proc struct {
 	sessions map[sessionKey]*session
 	nextRead time.Time // see mayRead
 	copies   copies
+	eager    bool // it ignores Env.Pause
 }
 
 type sessionKey struct{ node, account string }
@@ -66,7 +67,7 @@ func (p *proc) run(ctx context.Context, step func(context.Context) error) {
 			continue
 		}
 		failures = 0
-		if p.env.Pause > 0 {
+		if p.env.Pause > 0 && !p.eager {
 			p.sleep(ctx, time.Duration(p.rng.Int64N(int64(2*p.env.Pause))))
 		}
 	}

@@ -22,13 +22,14 @@ const (
 
 // storm is one user who does to his own mail all that he can.
 type storm struct {
-	user  Account
-	boxes []string
+	account string // the beginning of its address
+	user    Account
+	boxes   []string
 }
 
 // NewStorm makes the workload "storm": one user copies, moves, flags and expunges whole mailboxes at all nodes, from many sessions at once. Nothing of it is
 // in the history: what counts is that no node ends or stands still, that the others' work is as fast and right as ever, and that the nodes agree in the end.
-func NewStorm() Workload { return &storm{} }
+func NewStorm() Workload { return &storm{account: "storm"} }
 
 // Name implements Workload.
 func (*storm) Name() string { return "storm" }
@@ -39,7 +40,7 @@ func (w *storm) Setup(ctx context.Context, env *Env) error {
 		return errors.New("storm: there are no accounts")
 	}
 	_, domain, _ := strings.Cut(env.Accounts[0].Address, "@")
-	w.user = Account{fmt.Sprintf("storm.%s@%s", env.tag(), domain), "all that I can"}
+	w.user = Account{fmt.Sprintf("%s.%s@%s", w.account, env.tag(), domain), "all that I can"}
 	p := newProc(env, w.Name(), setup)
 	defer p.close()
 	admin, err := p.admin()

@@ -51,6 +51,7 @@ type Env struct {
 
 	sessions    atomic.Int64
 	ids         atomic.Int64
+	probed      atomic.Bool // the inboxes have mail that no workload sent
 	tagOnce     sync.Once
 	tagged      string
 	inboxesOnce sync.Once

@@ -36,6 +36,9 @@ type bite struct {
 //	barrier-none            session (read your writes), imap (uidnext and highestmodseq fell, returned), linearizable, deliver (stale)
 //	barrier-alone           session (read your writes, monotonic reads), imap (the same), linearizable, deliver (stale)
 //	quorum-set              recovery (bodies that a majority of the disks lacks)
+//	write-retry             logs (a node ended on a full disk)
+//	apply-differs           hashes (during the run, and at its end)
+//	reverted-votes          logs and recovery (the node with the newest mail stops, because the others have lost it)
 //	news                    watch (never told)
 //	log-dropped             deliver (lost, vanished), imap (uid reused), linearizable, session, hashes
 var bites = []bite{
@@ -48,6 +51,9 @@ var bites = []bite{
 	{off: "barrier-none", load: "append-expunge", fault: "none", more: []string{"--time=10s"}, shows: `^resync: not told`},
 	{off: "barrier-alone", load: "session", fault: "pause leader until deposed", more: []string{"--repeats=4"}, shows: `^session: |^linearizable: `},
 	{off: "quorum-set", load: "deliver", fault: "power loss of all and a disk lost", more: []string{"--repeats=1"}, shows: `^recovery: not whole: .*lacks [1-9]\d* messages`},
+	{off: "write-retry", load: "deliver", fault: "no space at all", more: []string{"--repeats=2"}, shows: `^logs: ended`},
+	{off: "apply-differs", load: "deliver", fault: "restart one", more: []string{"--repeats=1"}, shows: `^hashes: state differs: during the run`},
+	{off: "reverted-votes", load: "deliver", fault: "disk reverted with a node behind", more: []string{"--repeats=1", "--heal=20s"}, shows: `^(deliver: lost|logs: ended|recovery: not whole: .*(data were lost|lost changes))`},
 	{off: "news", load: "watch", fault: "none", more: []string{"--time=3s"}, shows: `^watch: never told`},
 	{off: "log-dropped", load: "deliver", fault: "log loses its end", more: []string{"--repeats=1"}, shows: `^deliver: lost`},
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorumail/quorumail/jepsen/client"
 	"github.com/quorumail/quorumail/jepsen/history"
@@ -48,6 +49,7 @@ func (r *running) auditChecks(ctx context.Context) error {
 	if !r.checks {
 		return nil
 	}
+	r.noteUnanswered(ctx)
 	seen, unscanned, genuine, late := map[string]bool{}, 0, 0, r.noteLate(ctx)
 	for _, o := range r.history.History().Ops {
 		if o.Kind != history.Deliver && o.Kind != history.Accept || o.Outcome != history.OK || seen[o.ID] {
@@ -87,6 +89,23 @@ func (r *running) noteLate(ctx context.Context) int {
 		r.history.Note(history.Note{At: r.history.Now(), Kind: "late", Text: strings.Join(late, " ")})
 	}
 	return len(late)
+}
+
+// noteUnanswered tells the checkers which messages got no auto-reply, because the product sends none that
+// it cannot scan. Only messages from before the end of an outage of the scanner can be excused.
+func (r *running) noteUnanswered(ctx context.Context) {
+	const queued = time.Minute // from the acknowledgement until the rules run, at most
+	h, admin := r.history.History(), r.cluster.Stores()[0].Admin()
+	for _, o := range h.Ops {
+		if o.Answer == "" || o.Value == "" || !slices.ContainsFunc(h.Faults, func(f history.Fault) bool {
+			return strings.HasPrefix(f.Name, "scanner") && f.Start-queued < o.Return && o.Invoke < f.End
+		}) {
+			continue
+		}
+		if r.traceSays(ctx, admin, o.Value, "the message could not be scanned") {
+			r.history.Note(history.Note{At: o.Return, Kind: history.Unanswered, Text: o.Value})
+		}
+	}
 }
 
 // traceTries is how often a trace is asked for: on a busy machine even a whole cluster may be electing a leader.

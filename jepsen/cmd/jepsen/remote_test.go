@@ -13,7 +13,8 @@ import (
 // A second copy is excused by what may keep a node from noting the first, and not by what only name servers or sites suffer.
 func TestWhichFaultsExcuseASecondCopy(t *testing.T) {
 	// A planned restart waits for the answers of other sites, and who is not heard by gossip is asked.
-	never := []string{"slow disk", "slow clients", "restart one", "restart leader", "rolling restart", "grey: no gossip", "no gossip between any nodes", "sites think while nodes restart"}
+	never := []string{"slow disk", "slow clients", "restart one", "restart leader", "rolling restart", "grey: no gossip", "no gossip between any nodes", "sites think while nodes restart",
+		"overload", "disk full on one", "disk full on all", "no space at all"}
 	copyAt := func(at time.Duration) history.Op {
 		return history.Op{Kind: history.Sink, Node: "n1", ID: "a", Dest: "b@site1.test", Outcome: history.OK, Invoke: at, Return: at + time.Second}
 	}

@@ -46,21 +46,22 @@ func runCommand() *cobra.Command {
 // running is a run under way.
 type running struct {
 	options
-	loads   []workload.Workload
-	faults  []nemesis.Fault
-	dir     string // of the results
-	work    string // of nodes, disks and sockets; removed at the end
-	lock    *os.File
-	log     *slog.Logger
-	file    *os.File
-	history *history.Recorder
-	lab     *lab.Lab
-	cluster *db.Cluster
-	remote  remote
-	objects *nemesis.Tier // nil without --tier
-	env     *workload.Env
-	probe   *workload.Probe
-	print   io.Writer
+	loads    []workload.Workload
+	faults   []nemesis.Fault
+	dir      string // of the results
+	work     string // of nodes, disks and sockets; removed at the end
+	lock     *os.File
+	log      *slog.Logger
+	file     *os.File
+	history  *history.Recorder
+	lab      *lab.Lab
+	cluster  *db.Cluster
+	remote   remote
+	objects  *nemesis.Tier // nil without --tier
+	env      *workload.Env
+	probe    *workload.Probe
+	overload func(context.Context) // nil without that fault
+	print    io.Writer
 }
 
 // run does one whole run, prints the table and tells by its error how it went.
@@ -117,7 +118,7 @@ func (r *running) open(ctx context.Context) (err error) {
 	}
 	r.log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
 	sweepFolders(os.TempDir(), r.log)
-	r.history = history.NewRecorder(r.file, history.Run{Seed: r.seed, Workload: loadNames(r.loads), Nemesis: faultNames(r.faults), Nodes: r.members(), Time: r.time, Args: r.args(), Version: version(ctx, r.bin)})
+	r.history = history.NewRecorder(r.file, history.Run{Seed: r.seed, Workload: loadNames(r.loads), Nemesis: faultNames(r.faults), Nodes: r.members(), Time: r.time, Args: r.args(), Version: version(ctx, r.bin), Probed: true})
 	places, err := namespaces(r.options.lab)
 	if err != nil {
 		return err
@@ -235,7 +236,12 @@ func (r *running) populate(ctx context.Context) error {
 			return fmt.Errorf("prepare %s: %w", w.Name(), err)
 		}
 	}
-	return nil
+	if !slices.Contains(faultNames(r.faults), nemesis.OverloadName) {
+		return nil
+	}
+	overload, err := workload.NewOverload(ctx, r.env)
+	r.overload = overload.Run
+	return err
 }
 
 func (r *running) admin(name string) *client.Admin {
@@ -265,9 +271,14 @@ func (r *running) drive(ctx context.Context) error {
 			wg.Go(func() { w.Process(clients, r.env, i*r.processes+p) })
 		}
 	}
+	// The last fault may outlast the clients, and the cluster must serve during that one too.
+	watching, stopWatching := context.WithCancel(ctx)
+	defer stopWatching()
+	wg.Go(func() { workload.ProbeInPauses(watching, r.env) })
+	wg.Go(func() { r.cluster.WatchReadiness(watching) })
 	r.probe = workload.NewProbe(r.env)
 	t := &nemesis.Target{Cluster: r.cluster, Lab: r.lab, Rand: rand.New(rand.NewPCG(r.seed, 1)), History: r.history, Logger: r.log, OldBin: r.oldBin,
-		DNS: r.remote.dns, Sites: r.remote.sites, Scanner: r.remote.scanner, Tier: r.objects, Send: r.probe.Send}
+		DNS: r.remote.dns, Sites: r.remote.sites, Scanner: r.remote.scanner, Tier: r.objects, Send: r.probe.Send, Overload: r.overload}
 	schedule := nemesis.Schedule{Hold: r.hold, Quiet: r.quiet, Heal: r.heal, Most: r.most, Repeats: r.repeats, Pairs: r.pairs, Lead: r.lead}
 	if r.essential {
 		schedule.First = nemesis.Essential(r.faults)
@@ -276,6 +287,7 @@ func (r *running) drive(ctx context.Context) error {
 	if r.repeats > 0 || err != nil {
 		stop()
 	}
+	stopWatching()
 	wg.Wait()
 	r.env.Nodes = r.cluster.Clients // the last reads are of each node's own copy
 	r.history.Note(history.Note{At: r.history.Now(), Kind: history.LoadEnds})

@@ -69,7 +69,7 @@ func printFaults(w io.Writer, h *history.History) {
 		fmt.Fprintf(w, "%-44s %5d %11v %11v %11s %11s %7d  %s\n", s.Fault, s.Faults, s.Median.Round(time.Millisecond), s.Worst.Round(time.Millisecond),
 			p99(took[i].Before), p99(took[i].During), s.FailedOps, aim(s))
 	}
-	fmt.Fprintf(w, "%v of faults in all; a gap is the longest time without an acknowledged write around a fault; p99 is of the durations of acknowledged writes, before\n"+
+	fmt.Fprintf(w, "%v of faults in all; a gap is the longest time without an acknowledged write that began in or after a fault; p99 is of the durations of acknowledged writes, before\n"+
 		"it and in it; failed are operations that failed although they were tried again; a target is of the gaps' median and longest on a quiet machine, * is missed\n", total.Round(time.Second))
 }
 
