@@ -3,6 +3,7 @@ package checker
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/jepsen/history"
@@ -66,7 +67,7 @@ func Logs(h *history.History) Result {
 // mayEnd tells whether a fault hit the node, before and with no other period of faults in between, that may end it.
 func mayEnd(faults []history.Fault, ended history.Note) bool {
 	return slices.ContainsFunc(faults, func(f history.Fault) bool {
-		return f.Ends && slices.Contains(f.Nodes, ended.Node) && f.Start <= ended.At &&
+		return f.Ends && strings.Contains(ended.Text, f.EndsWith) && slices.Contains(f.Nodes, ended.Node) && f.Start <= ended.At &&
 			!slices.ContainsFunc(faults, func(next history.Fault) bool { return next.Start > f.End && next.Start < ended.At })
 	})
 }

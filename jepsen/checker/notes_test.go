@@ -12,6 +12,8 @@ func TestNodesEndOnlyByFaults(t *testing.T) {
 	full := history.Fault{Name: "writes fail", Nodes: []string{"n1"}, Start: 10, End: 20, Ends: true}
 	killed := history.Fault{Name: "kill one", Nodes: []string{"n2"}, Start: 12, End: 20}
 	later := history.Fault{Name: "halves", Nodes: []string{"n1", "n2", "n3"}, Start: 30, End: 40}
+	stated := history.Fault{Name: "disk reverted", Nodes: []string{"n4"}, Start: 10, End: 20, Ends: true, EndsWith: "status 3"}
+	other := history.Fault{Name: "disk reverted", Nodes: []string{"n5"}, Start: 10, End: 20, Ends: true, EndsWith: "has restarted since"}
 	for name, c := range map[string]struct {
 		node string
 		at   time.Duration
@@ -23,8 +25,10 @@ func TestNodesEndOnlyByFaults(t *testing.T) {
 		"another node":           {"n3", 15, Failed},
 		"a fault that ends none": {"n2", 15, Failed},
 		"in the next period":     {"n1", 35, Failed},
+		"for the stated reason":  {"n4", 15, Passed},
+		"for another reason":     {"n5", 15, Failed},
 	} {
-		h := &history.History{Faults: []history.Fault{full, killed, later}, Notes: []history.Note{{Kind: "ended", Node: c.node, At: c.at, Text: "exit status 3"}}}
+		h := &history.History{Faults: []history.Fault{full, killed, stated, other, later}, Notes: []history.Note{{Kind: "ended", Node: c.node, At: c.at, Text: "exit status 3"}}}
 		if r := Logs(h); r.Verdict != c.want {
 			t.Errorf("%s: %s %v, want %s", name, r.Verdict, r.Violations, c.want)
 		}

@@ -112,6 +112,7 @@ type Fault struct {
 	Healed    time.Duration `json:"healed,omitempty"` // when the cluster had recovered from it, or the run gave up
 	Detail    string        `json:"detail,omitempty"`
 	Ends      bool          `json:"ends,omitempty"`       // the nodes that it hit may end by themselves, until the next fault
+	EndsWith  string        `json:"ends_with,omitempty"`  // if set, their last words must contain it
 	HitLeader bool          `json:"hit_leader,omitempty"` // or no leader was known before it
 	// Outage says that this fault, with those beside it, may leave no healthy, connected quorum until its end.
 	Outage bool   `json:"outage,omitempty"`

@@ -59,6 +59,8 @@ type Fault struct {
 	Ends    bool    // the nodes that it hits may end by themselves, with a reason; one that Damages may, too. After any other fault that is a broken promise
 	Planned bool    // it is an administrator's command to a cluster that is whole: if it fails, that is a broken promise
 	Needs   db.Role // a role that some member must have; "": none
+	// EndsWith narrows Ends to the exits whose message contains it.
+	EndsWith string
 	// NeedsTier and StallsTier say that the fault is only for runs with an object store, or only for those without.
 	NeedsTier, StallsTier bool
 	Inject                func(ctx context.Context, t *Target) (Done, error)
@@ -190,7 +192,7 @@ func onePeriod(ctx context.Context, t *Target, faults []Fault, s Schedule) error
 			continue
 		}
 		t.Logger.Info("fault", "name", f.Name, "nodes", strings.Join(done.Nodes, ","), "detail", done.Detail, "err", err)
-		fault := history.Fault{Name: f.Name, Nodes: done.Nodes, Start: at, Detail: done.Detail, Ends: f.Ends || f.Damages}
+		fault := history.Fault{Name: f.Name, Nodes: done.Nodes, Start: at, Detail: done.Detail, Ends: f.Ends || f.Damages, EndsWith: f.EndsWith}
 		if err != nil {
 			fault.Error = err.Error()
 		}

@@ -12,9 +12,10 @@ import (
 // revertFaults take a disk back in time, in the ways that docs/consistency.md says are detected. The
 // node exits once, because it has started since the snapshot.
 func revertFaults() []Fault {
+	const reason = "has restarted since"
 	return []Fault{
-		{Name: "disk reverted", Family: "process", Heavy: true, Ends: true, Inject: revertOne},
-		{Name: "disk reverted with a node behind", Family: "process", Heavy: true, Ends: true, Inject: revertWithOneBehind},
+		{Name: "disk reverted", Family: "process", Heavy: true, Ends: true, EndsWith: reason, Inject: revertOne},
+		{Name: "disk reverted with a node behind", Family: "process", Heavy: true, Ends: true, EndsWith: reason, Inject: revertWithOneBehind},
 	}
 }
 
