@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"errors"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -54,5 +56,23 @@ func TestLeaderThatKeepsContradictingCommittedEntriesEndsTheNode(t *testing.T) {
 	judge.conflicts.refusedAt = time.Now().Add(-2 * outdatedLeaderBeats * n.cfg.Heartbeat)
 	if err := judge.protectCommitted(theirs); !errors.Is(err, ErrDiverged) || fatal == nil {
 		t.Errorf("later: %v, %v", err, fatal)
+	}
+}
+
+// The voter may have been reverted since the last greeting, however recent that is.
+func TestVoterLearnsOfItsRevertWithTheRequestForItsVote(t *testing.T) {
+	l := newSteadyLab(t, 3)
+	leader := l.leader()
+	followers := slices.DeleteFunc(slices.Clone(l.members), func(m *member) bool { return m == leader })
+	candidate, voter := followers[0], followers[1]
+	l.until("the followers have met", func() bool { return candidate.Meet(voter.id).Trouble == "" })
+	acknowledged := voter.logEnd()
+	acknowledged.Index += 1000
+	candidate.book.update(voter.id, serverAddresses{Held: acknowledged}, false)
+
+	req := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate.id)}, LastLogTerm: 1, LastLogIndex: 1}
+	err := candidate.trans.RequestVote(raft.ServerID(voter.id), raft.ServerAddress(voter.addr), req, &raft.RequestVoteResponse{})
+	if err == nil || !strings.Contains(err.Error(), errReverted.Error()) {
+		t.Errorf("the voter's answer: %v", err)
 	}
 }
