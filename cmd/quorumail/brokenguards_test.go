@@ -17,6 +17,8 @@ func TestMissingGuardsAreNoticed(t *testing.T) {
 	tests := map[broken.Switch]struct{ name, says string }{
 		broken.Admission:        {"../../store/replica TestBulkCommandStaysOutOfTheLogWhileTheBudgetIsInUse", "it entered the log"},
 		broken.BehindIsLost:     {"../../store/replica TestCommittedCommandOutlastsAStalledApplyAndALostQuorum", "taken for a lost quorum"},
+		broken.SlowNodeIgnored:  {"../../store/replica TestOnlyAServingNodeReportsThatItIsBehind", "serving: want a report"},
+		broken.UnknownIsNo:      {"../../protocol/imap/imapd TestUnknownOutcomeClosesTheConnection", "got  n NO"},
 		broken.DiskGuard:        {"TestLowDiskRefusesGrowthAndAllowsTheRest", "a new event: status 201"},
 		broken.StartReserve:     {"TestNodeStartsOnACompletelyFullDisk", "restart n1"},
 		broken.OverwriteApplied: {"TestDivergedNodeStopsAndItsMailIsMerged", "the diverged node applies"},

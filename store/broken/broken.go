@@ -46,6 +46,8 @@ const (
 	ReplicaHash      Switch = "replica-hash"      // a node keeps serving although its state differs from the majority's
 	Admission        Switch = "admission"         // bulk commands enter the log at once
 	BehindIsLost     Switch = "behind-is-lost"    // a node that is behind in Apply reports a lost quorum
+	SlowNodeIgnored  Switch = "slow-node-ignored" // bulk commands are admitted although a serving node falls behind
+	UnknownIsNo      Switch = "unknown-is-no"     // IMAP answers NO although the command may have succeeded
 	ApplyPanics      Switch = "apply-panics"      // not a guard: the creation of FatalFolder panics in Apply
 )
 
@@ -54,7 +56,7 @@ const FatalFolder = "Fatal to Apply"
 
 // Guards are the names that QUORUMAIL_BROKEN takes besides All.
 func Guards() []Switch {
-	return []Switch{DiskGuard, StartReserve, OverwriteApplied, RevertedVotes, ReplicaHash, Admission, BehindIsLost, ApplyPanics}
+	return []Switch{DiskGuard, StartReserve, OverwriteApplied, RevertedVotes, ReplicaHash, Admission, BehindIsLost, SlowNodeIgnored, UnknownIsNo, ApplyPanics}
 }
 
 // All are the safety measures whose removal the simulator must notice.

@@ -24,11 +24,14 @@ const (
 	methodAdmit   = "replica/admit"
 	methodRenew   = "replica/renew"
 	methodRelease = "replica/release"
+	methodLagging = "replica/lagging"
 
 	// bulkCost is the estimated cost from which a command waits for admission.
 	bulkCost = 64
-	// bulkBudget is the cost of the bulk commands that may be in the log, and not applied, at once.
-	bulkBudget = state.MaxMessages
+	// The cost of the bulk commands that may be in the log, and not applied, at once moves between
+	// leastBudget and bulkBudget.
+	leastBudget = 16 * bulkCost
+	bulkBudget  = state.MaxMessages
 	// backgroundCharge is how many times more a background command counts against its share.
 	// It has a share of its own, so that it does not delay the same account's clients.
 	backgroundCharge = 8
@@ -47,6 +50,7 @@ type admission struct {
 	leases  *leases
 	waiting atomic.Int64
 	last    atomic.Uint64 // the number of this process's last ticket
+	lagging chan struct{} // holds one: a readiness probe is slow
 }
 
 // awaitAdmission waits until c may be proposed. Call done when the proposal has ended. After an
@@ -86,6 +90,23 @@ func (r *Replica) awaitAdmission(ctx context.Context, c *storepb.Command) (done 
 		return nil, err
 	}
 	return done, nil
+}
+
+// reportLag tells the leader of each slow readiness probe. A lease ends when the proposer has applied
+// its command, so faster nodes would otherwise admit work until this one stops serving.
+func (r *Replica) reportLag(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-r.admission.lagging:
+		}
+		// A node without clients may be behind for hours, and must not slow the others.
+		serving := !errors.Is(r.Ready(), store.ErrUnavailable) && r.Role() == store.RoleStore
+		if leader := r.leader(); serving && leader != "" && !broken.On(broken.SlowNodeIgnored) {
+			r.tell(ctx, leader, methodLagging, ticket{})
+		}
+	}
 }
 
 type recheckKey struct{}
@@ -185,7 +206,7 @@ func (r *Replica) hold(ctx context.Context, leader store.ServerID, t ticket) (re
 	return release
 }
 
-// tell renews or releases a ticket, also after ctx has ended. If that fails, the lease expires.
+// tell makes a call that needs no answer, also after ctx has ended. If it fails, a lease expires.
 func (r *Replica) tell(ctx context.Context, leader store.ServerID, method string, t ticket) {
 	switch {
 	case leader != r.cfg.Self:
@@ -194,6 +215,8 @@ func (r *Replica) tell(ctx context.Context, leader store.ServerID, method string
 		_, _ = r.cfg.Peers.Call(ctx, leader, method, t.encode(fairqueue.Request{}))
 	case method == methodRenew:
 		r.admission.leases.renew(t)
+	case method == methodLagging:
+		r.admission.leases.slowDown(t)
 	default:
 		r.admission.leases.release(t)
 	}
@@ -223,7 +246,7 @@ type ticket struct {
 	Number      uint64
 }
 
-// wireTicket is the request of all three calls.
+// wireTicket is the request of all these calls.
 type wireTicket struct {
 	Ticket  ticket
 	Request fairqueue.Request

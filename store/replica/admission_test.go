@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -189,6 +190,112 @@ func TestNodeAdmitsItsOwnCommandsIfTheLeaderCannot(t *testing.T) {
 	if err := <-done; !errors.Is(err, store.ErrNotFound) {
 		t.Errorf("got %v, want the result of Apply", err)
 	}
+}
+
+func TestOnlyAServingNodeReportsThatItIsBehind(t *testing.T) {
+	machine := newTestCluster(t).nodes[0].machine
+	for name, tc := range map[string]struct {
+		ready   error
+		reports bool
+	}{"serving": {nil, true}, "serving readers": {store.ErrNoSpace, true}, "catching up": {store.ErrUnavailable, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &Replica{cfg: Config{Self: "n1", Machine: machine, Log: &laggingLog{lag: 2 * time.Second}, Metrics: NewMetrics()}}
+			r.cfg.Intervals.setDefaults()
+			r.admission.leases, r.admission.lagging = newLeases(), make(chan struct{}, 1)
+			r.health.Store(&healthReport{err: tc.ready})
+			go func() { _ = r.reportLag(t.Context()) }()
+			if err := r.probeQuorum(t.Context()); err != nil || r.admission.leases.lagging() != tc.reports {
+				t.Errorf("%s: want a report: %v; the probe: %v", name, tc.reports, err)
+			}
+		})
+	}
+}
+
+func TestLeaderLearnsThatAFollowerIsBehind(t *testing.T) {
+	c := newTestCluster(t, func(c *Config) { c.Intervals.ReadyLimit = time.Hour })
+	account, leader, slow := c.account(), c.nodes[0], c.nodes[2]
+	c.everywhere()
+	slow.holdApply(true)
+	defer slow.holdApply(false)
+	leader.mustAdd(account, message(10))
+	c.wait("the report", leader.admission.leases.lagging)
+}
+
+func TestBulkCommandsSlowDownButGoOnWhileANodeIsBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const takes = 100 * time.Millisecond
+		l := newLeases()
+		tenCommands := func(before func(ticket)) time.Duration {
+			start := time.Now()
+			for i := range uint64(10) {
+				before(other)
+				if err := l.acquire(t.Context(), ticket{Number: i}, fairqueue.Request{Cost: bulkBudget}); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(takes) // on the fake clock
+				l.release(ticket{Number: i})
+				synctest.Wait()
+			}
+			return time.Since(start)
+		}
+		if got := tenCommands(l.slowDown); got != 10*takes+9*lagRests*takes {
+			t.Errorf("with a node behind: %v", got)
+		}
+		time.Sleep(lagTime) // on the fake clock
+		if got := tenCommands(func(ticket) {}); got != 10*takes {
+			t.Errorf("after it has caught up: %v", got)
+		}
+	})
+}
+
+// Twelve clients repeat a command that is far below the highest budget. Apply takes one after the other.
+func TestBudgetFollowsTheRealCostOfCommands(t *testing.T) {
+	for name, tc := range map[string]struct {
+		start       uint64
+		apply       time.Duration
+		least, most int64
+	}{
+		"cheap commands overlap":         {leastBudget, time.Millisecond, 12, 12},
+		"underestimated ones take turns": {bulkBudget, 300 * time.Millisecond, 1, 2},
+		"those between stay few":         {bulkBudget, 60 * time.Millisecond, 3, 8},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLeases()
+				l.queue.Resize(func(uint64) uint64 { return tc.start })
+				if got := mostAdmittedAtOnce(t, l, tc.apply); got < tc.least || got > tc.most {
+					t.Errorf("%d commands were in the log at once, want %d to %d", got, tc.least, tc.most)
+				}
+			})
+		})
+	}
+}
+
+// mostAdmittedAtOnce leaves out the first rounds.
+func mostAdmittedAtOnce(t *testing.T, l *leases, apply time.Duration) (most int64) {
+	applying := make(chan struct{}, 1)
+	var admitted atomic.Int64
+	var all sync.WaitGroup
+	for client := range uint64(12) {
+		all.Go(func() {
+			for i := range uint64(50) {
+				mine := ticket{Number: client*100 + i}
+				if err := l.acquire(t.Context(), mine, fairqueue.Request{Key: client, Cost: 500, Charge: 500}); err != nil {
+					t.Error(err)
+				}
+				admitted.Add(1)
+				applying <- struct{}{}
+				time.Sleep(apply) // on the fake clock
+				if n := admitted.Add(-1) + 1; i > 10 {
+					most = max(most, n)
+				}
+				<-applying
+				l.release(mine)
+			}
+		})
+	}
+	all.Wait()
+	return most
 }
 
 // other is a ticket of another process than the zero incarnation.

@@ -34,7 +34,7 @@
 //
 // # Goroutines
 //
-// Run starts and awaits the background loops: readiness, registration, repair, the leader's clock, collection, scrub, compaction, reclaim. Propose
+// Run starts and awaits the background loops: readiness and its reports to the leader, registration, repair, the leader's clock, collection, scrub, compaction, reclaim. Propose
 // has one goroutine while a command is under way, which ends soon after the call; Finish one for each member, which end at its failure or
 // at most Intervals.Abandon after its success. Handlers of streams run in the goroutines of Peers. Close awaits those of Propose and
 // Finish. A bulk command has one while it waits for admission, and one that holds its lease.
@@ -47,6 +47,6 @@
 //	replica/get:  id[40] ─► status:8 length:64 container trailer:8 (after a snapshot, requests are pipelined)
 //	replica/pull: id[40] offset:64 ─► as replica/get, from the offset on
 //
-// and the calls replica/admit, replica/renew and replica/release (incarnation[16] number:64 account:64 cost:64 charge:64 ─► nothing),
+// and the calls replica/admit, replica/renew, replica/release and replica/lagging (incarnation[16] number:64 account:64 cost:64 charge:64 ─► nothing),
 // replica/recovery-point (server id ─► JSON), replica/clock (ticks:64 ─► known:8 elapsedMs:64) and replica/missing (─► count:64 id[40]*, the first of so many).
 package replica

@@ -13,17 +13,25 @@ const (
 	// renews nor releases it.
 	leaseTime = 5 * time.Second
 	// While others wait, a command that took longer than restAbove keeps its part for as long
-	// again. That leaves time for mail, and lets a slower node catch up.
+	// again. That leaves time for mail.
 	restAbove = 50 * time.Millisecond
 	maxRest   = time.Second
+	// shrinkAbove is how long a command may take before fewer are admitted at once.
+	shrinkAbove = 250 * time.Millisecond
+	// For lagTime after a serving node has reported that it is behind, every command rests lagRests
+	// times as long as it took. lagTime outlasts a readiness probe.
+	lagTime    = 4 * time.Second
+	lagRests   = 8
+	maxLagRest = 3 * time.Second
 )
 
 // leases are the tickets that wait in this node's queue of bulk commands, or that it has admitted.
 type leases struct {
 	queue *fairqueue.Queue
 
-	mu   sync.Mutex
-	open map[ticket]*lease // guarded by mu
+	mu     sync.Mutex
+	open   map[ticket]*lease // guarded by mu
+	lagged time.Time         // when a node last reported that it is behind; guarded by mu
 }
 
 type lease struct {
@@ -32,7 +40,7 @@ type lease struct {
 }
 
 func newLeases() *leases {
-	return &leases{queue: fairqueue.New(bulkBudget), open: map[ticket]*lease{}}
+	return &leases{queue: fairqueue.New(leastBudget), open: map[ticket]*lease{}}
 }
 
 // acquire waits until the request is admitted, ctx ends, or the ticket is released.
@@ -56,7 +64,10 @@ func (l *leases) acquire(ctx context.Context, t ticket, request fairqueue.Reques
 	context.AfterFunc(held, func() {
 		entry.expiry.Stop()
 		l.release(t) // ctx may have ended it
-		time.AfterFunc(l.rest(time.Since(admitted)), func() { l.queue.Release(request) })
+		took := time.Since(admitted)
+		rest := l.rest(took)
+		l.adapt(request, took)
+		time.AfterFunc(rest, func() { l.queue.Release(request) })
 	})
 	return nil
 }
@@ -92,8 +103,36 @@ func (l *leases) expire(t ticket) {
 	}
 }
 
+// adapt treats the budget as TCP treats its congestion window. An estimate cannot know the speed of
+// the machine, nor the size of the messages' records, which keywords can multiply.
+func (l *leases) adapt(done fairqueue.Request, took time.Duration) {
+	switch {
+	case took > shrinkAbove:
+		l.queue.Resize(func(budget uint64) uint64 { return max(budget/2, leastBudget) })
+	case l.queue.Waiting() > 0 && !l.lagging(): // a budget that is not used up proves nothing
+		l.queue.Resize(func(budget uint64) uint64 { return min(budget+done.Cost, 2*budget, bulkBudget) })
+	}
+}
+
+// slowDown never stops bulk commands, because they may not be why the node is behind.
+func (l *leases) slowDown(ticket) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lagged = time.Now()
+	l.queue.Resize(func(uint64) uint64 { return leastBudget })
+}
+
+func (l *leases) lagging() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Since(l.lagged) < lagTime
+}
+
 func (l *leases) rest(took time.Duration) time.Duration {
-	if took <= restAbove || l.queue.Waiting() == 0 {
+	switch {
+	case l.lagging():
+		return min(lagRests*took, maxLagRest)
+	case took <= restAbove || l.queue.Waiting() == 0:
 		return 0
 	}
 	return min(took, maxRest)

@@ -89,6 +89,7 @@ func (r *Replica) report(h *healthReport) *healthReport {
 func (r *Replica) probeQuorum(ctx context.Context) error {
 	limit, start := r.cfg.Intervals.ReadyLimit, time.Now()
 	defer r.pressure.observe(start)
+	defer time.AfterFunc(min(slowAnswer, limit/2), func() { task.Wake(r.admission.lagging) }).Stop()
 	err := r.barrier(ctx, limit)
 	if _, behind := errors.AsType[Behind](err); err == nil || behind {
 		return err

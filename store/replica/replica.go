@@ -83,7 +83,7 @@ func New(cfg Config) (*Replica, error) {
 		return nil, fmt.Errorf("choose the incarnation: %w", err)
 	}
 	r.proposals = proposals{max: cfg.Limits.Proposals, maxBytes: cfg.Limits.ProposalBytes, waiting: map[uint64]*waiter{}}
-	r.admission.leases = newLeases()
+	r.admission.leases, r.admission.lagging = newLeases(), make(chan struct{}, 1)
 	r.watches.of = map[state.MailboxRef]map[*Watch]struct{}{}
 	r.uploads = uploads{max: cfg.Limits.Uploads, maxBytes: cfg.Limits.UploadBytes}
 	r.receiving = newReceiving(cfg.Limits.ReceiveBytes)
@@ -101,6 +101,7 @@ func New(cfg Config) (*Replica, error) {
 	cfg.Peers.Handle(methodAdmit, r.answerAdmit)
 	cfg.Peers.Handle(methodRenew, onTicket(r.admission.leases.renew))
 	cfg.Peers.Handle(methodRelease, onTicket(r.admission.leases.release))
+	cfg.Peers.Handle(methodLagging, onTicket(r.admission.leases.slowDown))
 	cfg.Peers.Handle(methodClock, r.answerClock)
 	cfg.Peers.Handle(methodMissing, r.answerMissing)
 	r.points.load(&r.cfg)

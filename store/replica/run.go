@@ -22,6 +22,7 @@ func (r *Replica) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	loop := func(f func(context.Context) error) { g.Go(func() error { return f(ctx) }) }
 	loop(r.watchHealth)
+	loop(r.reportLag)
 	loop(r.register)
 	loop(func(ctx context.Context) error { return r.preloader.Run(ctx, task.Sleep) })
 	loop(r.repairLoop)

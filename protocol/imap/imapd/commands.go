@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/broken"
 	"github.com/quorumail/quorumail/store/replica"
 )
 
@@ -203,7 +204,7 @@ func (s *session) conclude(cmd *imap.Command, known bool, ans answer, err error)
 	case errors.As(err, &wrong):
 		result = "bad"
 		s.bad(cmd.Tag, imap.CodeClientBug, wrong.text)
-	case errors.Is(err, store.ErrUnknownOutcome):
+	case errors.Is(err, store.ErrUnknownOutcome) && !broken.On(broken.UnknownIsNo):
 		result = "bye"
 		s.log.Info("closed the connection, because the outcome of a command is unknown", "command", name, "account", s.address(), "err", err)
 		s.bye(imap.CodeUnavailable, outcomeUnknown)

@@ -17,9 +17,8 @@ type Request struct {
 
 // Queue admits requests. Its methods may be called concurrently.
 type Queue struct {
-	budget uint64
-
 	mu      sync.Mutex
+	budget  uint64             // guarded by mu
 	running uint64             // the cost of the admitted requests; guarded by mu
 	waiting []*waiter          // by finish, then by arrival; guarded by mu
 	now     float64            // virtual time; guarded by mu
@@ -53,6 +52,14 @@ func (q *Queue) Release(r Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.running -= r.Cost
+	q.dispatch()
+}
+
+// Resize replaces the budget with what change makes of it. Admitted requests are not affected.
+func (q *Queue) Resize(change func(budget uint64) uint64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.budget = change(q.budget)
 	q.dispatch()
 }
 
