@@ -50,7 +50,7 @@ var importTable = []struct {
 	{"protocol/smtp/smtpd", session},
 	{"protocol/sieve/scripts", session},
 	{"protocol/sieve/managesieved", session},
-	{"protocol/imap/imapd", session},
+	{"protocol/imap/imapd", append([]string{"=store/broken"}, session...)},
 	{"protocol/pop3/pop3d", session},
 	{"protocol/ldap/ldapd", session},
 	{"protocol/jmap", append([]string{"store/textindex"}, session...)},
