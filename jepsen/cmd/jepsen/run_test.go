@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,6 +28,22 @@ func defaults(t *testing.T, args ...string) options {
 	return o
 }
 
+// clusterEvents returns what the nodes logged about elections and readiness, because the test's directory is removed.
+func clusterEvents(dir string) string {
+	var events []string
+	logs, _ := filepath.Glob(filepath.Join(dir, "n*.log"))
+	for _, file := range logs {
+		raw, _ := os.ReadFile(file)
+		for line := range strings.Lines(string(raw)) {
+			if strings.Contains(line, "pkg=cluster") || strings.Contains(line, "pkg=replica") {
+				events = append(events, strings.TrimSpace(line)+" "+filepath.Base(file))
+			}
+		}
+	}
+	slices.Sort(events) // each begins with its time
+	return strings.Join(events[max(0, len(events)-300):], "\n")
+}
+
 // TestShortRun is a whole run with a few faults; what it found is found again by report.
 func TestShortRun(t *testing.T) {
 	clustertest.OnlyLong(t, "puts a cluster under every load at once")
@@ -39,7 +56,7 @@ func TestShortRun(t *testing.T) {
 	cmd := &cobra.Command{}
 	cmd.SetOut(&out)
 	if err := run(t.Context(), cmd, o); err != nil {
-		t.Fatalf("%v\n%s", err, out.String())
+		t.Fatalf("%v\n%s\n%s", err, out.String(), clusterEvents(dir))
 	}
 	t.Log(out.String())
 	h, err := history.Load(filepath.Join(dir, historyName))
