@@ -158,7 +158,9 @@ func workAsHelpdesk(p *page, domain string) {
 	p.press("Assign role", "Phân quyền")
 	p.choose(p.say("Role", "Vai trò"), "helpdesk")
 	p.inspect("role-form")
+	p.eval("window.oldRole = true")
 	p.click("dialog [type=submit]", "")
+	p.wait("!window.oldRole") // a change of one's own role reloads the page, and the old page has table rows too
 	p.see("tbody tr", "")
 	p.gone("button", p.say("Add account", "Thêm tài khoản"))
 	p.prints(p.address+" all; helpdesk", "role", "list")
