@@ -22,6 +22,8 @@ const (
 	bloomBitsPerKey      = 10
 	// mostMemTables is how many memtables there are before changes have to wait for the disk. A user who flags all his mail writes whole ones at once.
 	mostMemTables = 4
+	// deepSublevels replaces Pebble's limit of 12 overlapping tables in level 0. Each flush adds one.
+	deepSublevels = 64
 	// walWritebackBytes is how often the kernel is asked to start writing Pebble's log. The commit
 	// that fills a memtable syncs the log, and would otherwise wait for all of it.
 	walWritebackBytes = 1 << 20
@@ -47,6 +49,9 @@ type PebbleConfig struct {
 	NoLog bool
 	// NoSpareLogs deletes used write-ahead logs. Otherwise five are kept for reuse, each as large as a memtable.
 	NoSpareLogs bool
+	// DeepLevel0 lets more flushes pile up before commits wait for a compaction, which can take many seconds. It costs disk space and
+	// slows reads meanwhile, so the caller should write less while Metrics.ReadAmp is high.
+	DeepLevel0 bool
 	// OnFlushBegin is called before any memtable is flushed. An error stops the store: nothing is flushed. It runs under Pebble's
 	// lock: it must not use this store, and should take milliseconds.
 	OnFlushBegin func() error
@@ -92,7 +97,7 @@ func IsCorrupt(err error) bool { return pebble.IsCorruptionError(err) }
 
 func (s *pebbleStore) options(c PebbleConfig) *pebble.Options {
 	o := &pebble.Options{
-		FS: &sealingFS{FS: s.fs, dir: c.Dir, fail: s.fs.Fail}, Cache: c.Cache.blocks.(*pebble.Cache), MemTableSize: c.MemTableBytes, MemTableStopWritesThreshold: mostMemTables, MaxOpenFiles: c.MaxOpenFiles, ReadOnly: c.ReadOnly, DisableWAL: c.NoLog,
+		FS: &sealingFS{FS: bufferingFS{s.fs}, dir: c.Dir, fail: s.fs.Fail}, Cache: c.Cache.blocks.(*pebble.Cache), MemTableSize: c.MemTableBytes, MemTableStopWritesThreshold: mostMemTables, MaxOpenFiles: c.MaxOpenFiles, ReadOnly: c.ReadOnly, DisableWAL: c.NoLog,
 		WALBytesPerSync:    walWritebackBytes,
 		FormatMajorVersion: s.formats[0].format,
 		Logger:             pebbleLogger{logger: c.Logger, dir: c.Dir, fail: s.fs.Fail},
@@ -107,6 +112,9 @@ func (s *pebbleStore) options(c PebbleConfig) *pebble.Options {
 	}
 	if c.NoSpareLogs {
 		o.Cleaner = noReuseCleaner{}
+	}
+	if c.DeepLevel0 {
+		o.L0StopWritesThreshold = deepSublevels
 	}
 	// One shard of open tables per CPU would divide MaxOpenFiles into uselessly small parts.
 	o.Experimental.FileCacheShards = 2

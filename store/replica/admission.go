@@ -11,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/broken"
+	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/replica/internal/fairqueue"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -43,6 +44,10 @@ const (
 	outcomeTime = 10 * time.Second
 	// leaderPoll is how often a waiting command checks that it waits at the right node.
 	leaderPoll = 250 * time.Millisecond
+	// Compactions are behind if a read of the state has to look into more than maxReadAmp tables.
+	// That is checked every compactionPoll, which is less than lagTime.
+	maxReadAmp     = 20
+	compactionPoll = 2 * time.Second
 )
 
 // admission is this node's part in admitting bulk commands.
@@ -50,7 +55,7 @@ type admission struct {
 	leases  *leases
 	waiting atomic.Int64
 	last    atomic.Uint64 // the number of this process's last ticket
-	lagging chan struct{} // holds one: a readiness probe is slow
+	lagging chan struct{} // holds one: a readiness probe is slow, or compactions are behind
 }
 
 // awaitAdmission waits until c may be proposed. Call done when the proposal has ended. After an
@@ -92,7 +97,7 @@ func (r *Replica) awaitAdmission(ctx context.Context, c *storepb.Command) (done 
 	return done, nil
 }
 
-// reportLag tells the leader of each slow readiness probe. A lease ends when the proposer has applied
+// reportLag tells the leader that this node is behind. A lease ends when the proposer has applied
 // its command, so faster nodes would otherwise admit work until this one stops serving.
 func (r *Replica) reportLag(ctx context.Context) error {
 	for {
@@ -107,6 +112,16 @@ func (r *Replica) reportLag(ctx context.Context) error {
 			r.tell(ctx, leader, methodLagging, ticket{})
 		}
 	}
+}
+
+// watchCompactions reports a backlog as lag, long before the store would make Apply wait.
+func (r *Replica) watchCompactions(ctx context.Context, storage func() kv.Metrics) error {
+	for task.Tick(ctx, compactionPoll) {
+		if r.Role() == store.RoleStore && storage().ReadAmp > maxReadAmp {
+			task.Wake(r.admission.lagging)
+		}
+	}
+	return nil
 }
 
 type recheckKey struct{}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/replica/internal/fairqueue"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -206,6 +207,23 @@ func TestOnlyAServingNodeReportsThatItIsBehind(t *testing.T) {
 			go func() { _ = r.reportLag(t.Context()) }()
 			if err := r.probeQuorum(t.Context()); err != nil || r.admission.leases.lagging() != tc.reports {
 				t.Errorf("%s: want a report: %v; the probe: %v", name, tc.reports, err)
+			}
+		})
+	}
+}
+
+func TestBacklogOfCompactionsSlowsBulkCommands(t *testing.T) {
+	machine := newTestCluster(t).nodes[0].machine
+	for readAmp, want := range map[int]bool{maxReadAmp: false, maxReadAmp + 1: true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &Replica{cfg: Config{Self: "n1", Machine: machine}}
+			r.admission.leases, r.admission.lagging = newLeases(), make(chan struct{}, 1)
+			r.health.Store(&healthReport{})
+			go func() { _ = r.reportLag(t.Context()) }()
+			go func() { _ = r.watchCompactions(t.Context(), func() kv.Metrics { return kv.Metrics{ReadAmp: readAmp} }) }()
+			time.Sleep(10 * lagTime) // on the fake clock
+			if got := r.admission.leases.lagging(); got != want {
+				t.Errorf("read amplification %d: slowed down: %v", readAmp, got)
 			}
 		})
 	}

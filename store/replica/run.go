@@ -23,6 +23,7 @@ func (r *Replica) Run(ctx context.Context) error {
 	loop := func(f func(context.Context) error) { g.Go(func() error { return f(ctx) }) }
 	loop(r.watchHealth)
 	loop(r.reportLag)
+	loop(func(ctx context.Context) error { return r.watchCompactions(ctx, r.cfg.Machine.StoreMetrics) })
 	loop(r.register)
 	loop(func(ctx context.Context) error { return r.preloader.Run(ctx, task.Sleep) })
 	loop(r.repairLoop)

@@ -147,6 +147,7 @@ func (m *Machine) removeOthers(current string) error {
 
 func (m *Machine) openStore(name string) (kv.Store, error) {
 	c := kv.PebbleConfig{Dir: m.path(name), FS: m.cfg.FS, Cache: m.cfg.Cache, MemTableBytes: m.cfg.MemTableBytes, NoSpareLogs: m.cfg.NoSpareLogs,
+		DeepLevel0:   !m.cfg.NoSpareLogs, // a node that must save disk space lets Apply wait instead
 		OnFlushBegin: m.syncBodies, Logger: m.cfg.Logger}
 	if m.cfg.OnFatal != nil {
 		c.OnFatal = func(err error) {

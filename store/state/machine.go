@@ -79,7 +79,7 @@ type Config struct {
 	Logger  *slog.Logger // nil: none
 	OnFatal func(error)  // must end the process
 
-	// MemTableBytes and NoSpareLogs are those of kv.PebbleConfig.
+	// MemTableBytes and NoSpareLogs are those of kv.PebbleConfig. NoSpareLogs also turns its DeepLevel0 off.
 	MemTableBytes uint64
 	NoSpareLogs   bool
 
