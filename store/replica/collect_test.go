@@ -154,6 +154,15 @@ func TestTickNeedsAgreement(t *testing.T) {
 		t.Fatalf("replicated time %d, %v", before, err)
 	}
 	pass := func(d time.Duration, nodes ...*testNode) {
+		ticks, _ := leader.replicatedTime()
+		for _, n := range c.nodes {
+			// A node notes the time of a tick just after it has applied it.
+			c.wait("the last tick", func() bool {
+				n.clock.mu.Lock()
+				defer n.clock.mu.Unlock()
+				return n.clock.ticks == ticks
+			})
+		}
 		for _, n := range nodes {
 			n.offset.Add(int64(d))
 		}
