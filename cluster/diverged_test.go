@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -59,20 +60,48 @@ func TestLeaderThatKeepsContradictingCommittedEntriesEndsTheNode(t *testing.T) {
 	}
 }
 
-// The voter may have been reverted since the last greeting, however recent that is.
-func TestVoterLearnsOfItsRevertWithTheRequestForItsVote(t *testing.T) {
+// twoFollowers returns the members of a cluster of three whose followers have met and hold an entry of the leader's term.
+func twoFollowers(t *testing.T) (leader, candidate, voter *member) {
 	l := newSteadyLab(t, 3)
-	leader := l.leader()
+	leader = l.leader()
 	followers := slices.DeleteFunc(slices.Clone(l.members), func(m *member) bool { return m == leader })
-	candidate, voter := followers[0], followers[1]
-	l.until("the followers have met", func() bool { return candidate.Meet(voter.id).Trouble == "" })
-	acknowledged := voter.logEnd()
-	acknowledged.Index += 1000
-	candidate.book.update(voter.id, serverAddresses{Held: acknowledged}, false)
+	candidate, voter = followers[0], followers[1]
+	l.until("the followers have met and caught up", func() bool {
+		term := leader.raft.CurrentTerm()
+		return candidate.Meet(voter.id).Trouble == "" && candidate.logEnd().Term == term && voter.logEnd().Term == term && len(voter.otherVoters()) == 2
+	})
+	return leader, candidate, voter
+}
 
-	req := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate.id)}, LastLogTerm: 1, LastLogIndex: 1}
+// expectAbstention asks for a vote with an empty log, which is shorter than that of any other voter.
+func expectAbstention(t *testing.T, candidate, voter *member) {
+	t.Helper()
+	req := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate.id)}}
 	err := candidate.trans.RequestVote(raft.ServerID(voter.id), raft.ServerAddress(voter.addr), req, &raft.RequestVoteResponse{})
 	if err == nil || !strings.Contains(err.Error(), errReverted.Error()) {
 		t.Errorf("the voter's answer: %v", err)
 	}
+}
+
+// The voter may have been reverted since the last greeting, however recent that is.
+func TestVoterLearnsOfItsRevertWithTheRequestForItsVote(t *testing.T) {
+	_, candidate, voter := twoFollowers(t)
+	acknowledged := voter.logEnd()
+	acknowledged.Index += 1000
+	candidate.book.update(voter.id, serverAddresses{Held: acknowledged}, false)
+	expectAbstention(t, candidate, voter)
+}
+
+// A candidate that was cut off can hear of a mark from a term that it has not reached yet.
+func TestVoterLearnsOfItsRevertFromACandidateOfAnOlderTerm(t *testing.T) {
+	leader, candidate, voter := twoFollowers(t)
+	acknowledged := logMark{Term: leader.raft.CurrentTerm() + 2, Index: voter.logEnd().Index}
+	news, err := json.Marshal(greeting{Term: acknowledged.Term, Servers: map[ServerID]serverAddresses{voter.id: {Held: acknowledged}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := candidate.hearGreeting(leader.id, news); err != nil {
+		t.Fatal(err)
+	}
+	expectAbstention(t, candidate, voter)
 }

@@ -134,6 +134,9 @@ func (n *Node) hearGreeting(from ServerID, raw []byte) (g greeting, err error) {
 		if w.Held.Term > g.Term {
 			w.Held = logMark{} // it may be from a damaged file, and would never be reached
 		}
+		if id != n.cfg.ID {
+			w.Held = w.Held.atMostTerm(n.raft.CurrentTerm()) // or the next node would discard it for that reason
+		}
 		if n.book.update(id, w, id == from) {
 			n.cfg.Logger.Info("a node's address has changed", "pkg", "cluster", "node", id, "addresses", n.book.ways(id))
 		}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"errors"
+	"math"
 	"strconv"
 	"time"
 
@@ -26,6 +27,14 @@ type logMark struct {
 // leader is after the mark, so a mark that no log reaches any longer ends with the next election.
 func (a logMark) before(b logMark) bool {
 	return cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index)) < 0
+}
+
+// atMostTerm replaces a mark of a later term with the end of term, which is a lower bound of it.
+func (a logMark) atMostTerm(term uint64) logMark {
+	if a.Term > term {
+		return logMark{term, math.MaxUint64}
+	}
+	return a
 }
 
 func later(a, b logMark) logMark {
@@ -82,7 +91,7 @@ func (n *Node) noteGreeting(from ServerID, logEnd logMark) {
 	m.greetings[from] = greeted{time.Now(), logEnd}
 	if reverted && !m.reverted {
 		n.cfg.Logger.Error("this node's data directory went back in time, for example to a snapshot of its virtual machine; it does not vote until it has caught up",
-			"pkg", "cluster", "index", n.raft.LastIndex(), "acknowledged", n.book.held(n.cfg.ID).Index)
+			"pkg", "cluster", "index", n.raft.LastIndex())
 	}
 	m.reverted = reverted
 }
