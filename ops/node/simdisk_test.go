@@ -155,25 +155,16 @@ func (n *simNode) isDamaged() bool {
 	return false
 }
 
-// bodyOffsets returns where the records of the clients' messages begin in each durable file of a
-// directory.
+// bodyOffsets returns where the records begin in each durable file of a directory, with the digests
+// of their bodies. These include the bodies that the nodes wrote themselves, such as bounces.
 func (n *simNode) bodyOffsets(dir string) map[string]map[int]string {
-	var digests []string
-	n.s.ledger.locked(func() {
-		for _, m := range n.s.ledger.messages {
-			digests = append(digests, m.digest())
-		}
-	})
+	const idAt = 24 // in a record's header; see store/blob/doc.go
 	files := map[string]map[int]string{}
 	n.disk.volume.EachDurable(n.dataDir()+"/"+dir, func(name string, content []byte) {
 		files[name] = map[int]string{}
-		for _, digest := range digests {
-			for from := 0; ; {
-				at := bytes.Index(content[from:], []byte(digest))
-				if at < 0 {
-					break
-				}
-				files[name][bytes.LastIndex(content[:from+at], []byte("QREC"))], from = digest, from+at+1
+		for at := 0; at+idAt+sha256.Size <= len(content); at++ {
+			if bytes.HasPrefix(content[at:], []byte("QREC")) {
+				files[name][at] = string(content[at+idAt:][:sha256.Size])
 			}
 		}
 	})
