@@ -29,7 +29,8 @@ globalThis.rig = {
     return found.sort((a, b) => rank(b) - rank(a))[0];
   },
 
-  // Whether a click in the element's middle would reach it. rig.aimed says where that is.
+  // Whether the element accepts a click in its middle. rig.aimed says where that is.
+  // A busy button ignores clicks, and stays busy for a moment after its dialog has disappeared.
   aim(e) {
     e.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     const box = e.getClientRects()[0];
@@ -37,7 +38,7 @@ globalThis.rig = {
     rig.target = e;
     const hit = document.elementFromPoint(...rig.aimed);
     if (hit?.closest('.toasts') && !e.closest('.toasts')) rig.toastTimers.splice(0).forEach(run => run());
-    return !e.disabled && e.contains(hit);
+    return !e.disabled && e.ariaDisabled !== 'true' && e.contains(hit);
   },
 
   // A live page may move the target away before the click comes. That click does nothing, and missed() tells of it.
