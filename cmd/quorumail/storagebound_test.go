@@ -25,6 +25,13 @@ import (
 // storageMultiple is the bound that docs/quotas.md states, in quotas.
 const storageMultiple = 20
 
+// The user's mail also reaches an approver and a list, which have limits of their own.
+const (
+	hoarderUser     = "u@example.test"
+	hoarderApprover = "manager@example.test"
+	hoarderList     = "list@example.test"
+)
+
 // Whatever one account and its senders do, over any protocol, the state holds a bounded multiple of
 // its quota. Each kind of operation brings enough bytes to exceed the bound by itself.
 func TestStorageStaysWithinAMultipleOfTheQuota(t *testing.T) {
@@ -42,10 +49,10 @@ func TestStorageStaysWithinAMultipleOfTheQuota(t *testing.T) {
 	if os.Getenv("QUORUMAIL_BINARY") == "" { // an earlier release lacks the setting
 		s.set("account.min_allowance_bytes", "1MiB")
 	}
-	h := &hoarder{guardSite: s, r: rand.New(rand.NewPCG(seed, 0)), user: s.account("u@example.test", fields{"quota_bytes": quotaBytes})}
+	h := &hoarder{guardSite: s, r: rand.New(rand.NewPCG(seed, 0)), user: s.account(hoarderUser, fields{"quota_bytes": quotaBytes})}
 	s.must("group.add", fields{"address": "all@example.test", "targets": []string{h.user.Address}})
-	s.must("mailing-list.add", fields{"address": "list@example.test", "members": []string{h.user.Address, "x@far.test"}})
-	s.account("manager@example.test", fields{"quota_bytes": quotaBytes})
+	s.must("mailing-list.add", fields{"address": hoarderList, "members": []string{h.user.Address, "x@far.test"}})
+	s.account(hoarderApprover, fields{"quota_bytes": quotaBytes})
 	operations := []func(){h.receivePlain, h.receiveProgram, h.receiveSuspended, h.receiveByLMTP, h.submitBySMTP, h.appendAndCopy,
 		h.appendAndExpunge, h.deleteByPOP3, h.upload, h.submitByJMAP, h.switchForwarding}
 	operations = append(operations, h.addFetchSource, h.submitForApproval)
@@ -60,15 +67,24 @@ func TestStorageStaysWithinAMultipleOfTheQuota(t *testing.T) {
 	s.check()
 	s.stop()
 	stored := storedBytes(t, filepath.Join(s.dir, s.node.Name, "data", "state"))
-	t.Logf("%.1f quotas are stored", float64(stored)/quotaBytes)
-	if stored > storageMultiple*quotaBytes || stored < 4*quotaBytes {
-		t.Errorf("%d bytes are stored for a quota of %d, want 4 to %d times as much", stored, quotaBytes, storageMultiple)
+	t.Logf("bytes stored with a quota of %d: %v", quotaBytes, stored)
+	if n := stored[hoarderUser]; n > storageMultiple*quotaBytes || n < 4*quotaBytes {
+		t.Errorf("%d bytes are stored for the user, want 4 to %d times the quota", n, storageMultiple)
+	}
+	// Notifications fill the quota, the allowance beyond it and the backlog. One notification, with a
+	// message in base64, can exceed each of the last two limits.
+	if n, limit := stored[hoarderApprover], int64(3*quotaBytes+2*700_000); n > limit {
+		t.Errorf("%d bytes are stored for the approver, want at most %d", n, limit)
+	}
+	if n := stored[hoarderList]; n > h.postedBytes {
+		t.Errorf("%d bytes are stored for the list, want at most one copy of its posts, %d", n, h.postedBytes)
 	}
 }
 
 // storedBytes measures a stopped node's state without the product's own counters: all keys and
-// values, and the uncompressed bodies that are not about to be collected.
-func storedBytes(t *testing.T, dir string) (sum int64) {
+// values, and the uncompressed bodies that are not about to be collected. All of it counts for the
+// user, except bodies that only the approver or the list refers to.
+func storedBytes(t *testing.T, dir string) map[string]int64 {
 	m, err := state.Open(state.Config{Dir: dir, Blobs: blob.NewMemory(), Self: "reader", OnFatal: func(err error) { t.Error(err) }})
 	if err != nil {
 		t.Fatal(err)
@@ -85,8 +101,10 @@ func storedBytes(t *testing.T, dir string) (sum int64) {
 		t.Fatal(err)
 	}
 	defer it.Close()
+	holders := emailHolders(t, v)
+	sums := map[string]int64{}
 	for ok := it.First(); ok; ok = it.Next() {
-		sum += int64(len(it.Key()) + len(it.Value()))
+		sums[hoarderUser] += int64(len(it.Key()) + len(it.Value()))
 		id, isRefs := strings.CutPrefix(string(it.Key()), "R\x00\x00r")
 		refs := &storepb.EmailRefs{}
 		if !isRefs || proto.Unmarshal(it.Value(), refs) != nil || refs.Refs == 0 && refs.TombstoneTick <= cr.TicksMs {
@@ -97,9 +115,47 @@ func storedBytes(t *testing.T, dir string) (sum int64) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		sum += email.RawBytes
+		holder := hoarderUser
+		if refs.Refs == 1 && len(holders[n]) == 1 {
+			holder = holders[n][0]
+		}
+		sums[holder] += email.RawBytes
 	}
-	return sum
+	return sums
+}
+
+// emailHolders returns, by email, an address for each queue entry and each message in the approver's folders.
+func emailHolders(t *testing.T, v *state.View) map[uint64][]string {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	holders := map[uint64][]string{}
+	approver, err := v.AccountByAddress(hoarderApprover)
+	check(err)
+	folders, err := v.Mailboxes(store.AccountID(approver.Id))
+	check(err)
+	for _, folder := range folders {
+		check(v.ScanEntries(store.AccountID(approver.Id), store.MailboxID(folder.Id), func(_ store.UID, e *storepb.Entry) bool {
+			holders[e.Email] = append(holders[e.Email], hoarderApprover)
+			return true
+		}))
+	}
+	check(v.QueueEntries(0, 0, func(e *storepb.QueueEntry) bool {
+		m, err := v.QueueMessage(e.Message)
+		check(err)
+		holder := hoarderUser
+		if e.Account == approver.Id {
+			holder = hoarderApprover
+		} else if e.Pool == "forwarded/"+hoarderList {
+			holder = hoarderList
+		}
+		holders[m.Email] = append(holders[m.Email], holder)
+		return true
+	}))
+	return holders
 }
 
 // hoarder tries to store as much as possible for one account. Refusals are expected, so it ignores
@@ -108,6 +164,8 @@ type hoarder struct {
 	*guardSite
 	r    *rand.Rand
 	user dev.Account
+	// postedBytes is the size of the accepted posts to the list, with room for added header fields.
+	postedBytes int64
 }
 
 const programHeader = "MIME-Version: 1.0\r\nContent-Type: application/octet-stream; name=a.exe\r\n"
@@ -191,12 +249,15 @@ func (h *hoarder) submitBySMTP() {
 
 // postToList stores the list's copy for the user and for a remote member.
 func (h *hoarder) postToList() {
-	_ = submit(h.node, h.user, []string{"list@example.test"}, strings.ReplaceAll(h.own(), "\r", ""))
+	post := h.own()
+	if submit(h.node, h.user, []string{hoarderList}, strings.ReplaceAll(post, "\r", "")) == nil {
+		h.postedBytes += int64(len(post)) + 4096
+	}
 }
 
 // submitForApproval also stores a request, and a notification with a copy for the approver.
 func (h *hoarder) submitForApproval() {
-	h.must("restriction.set", fields{"scope": h.user.Address, "approvers": []string{"manager@example.test"}})
+	h.must("restriction.set", fields{"scope": h.user.Address, "approvers": []string{hoarderApprover}})
 	h.submitBySMTP()
 	h.must("restriction.remove", fields{"scope": h.user.Address})
 }
