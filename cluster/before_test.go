@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"runtime"
 	"testing"
 	"time"
 )
@@ -42,4 +43,25 @@ func TestBeforeReadsTheLogAndIsAheadOfApply(t *testing.T) {
 	if _, err := l.open(m); !errors.Is(err, refusal) {
 		t.Errorf("Open says %v", err)
 	}
+}
+
+// In the simulator a fatal error ends only the goroutine, also in the middle of Open.
+func TestInterruptedOpenReleasesTheLog(t *testing.T) {
+	l := newLab(t, 1)
+	m := l.members[0]
+	l.stop(m)
+	m.before = func(n *Node) error {
+		n.cfg.Port.Close()
+		runtime.Goexit()
+		return nil
+	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_, err := l.open(m)
+		t.Errorf("Open returned: %v", err)
+	}()
+	<-ended
+	m.before = nil
+	l.start(m) // fails if the log is still locked
 }

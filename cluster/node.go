@@ -143,15 +143,18 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	if n.log, err = raftlog.Open(ctx, raftlog.Config{Dir: dir, Kind: cfg.LogStore, OnFatal: n.fatal, Logger: cfg.Logger, FS: cfg.FS, SegmentBytes: cfg.SegmentBytes}); err != nil {
 		return nil, err
 	}
+	defer func() { // deferred, because a simulated node's OnFatal ends only the goroutine
+		if n.raft == nil {
+			n.log.Close()
+		}
+	}()
 	n.logs = entries{n.log, n}
 	if err := n.checkLog(); err != nil {
-		n.log.Close()
 		return nil, err
 	}
 	n.noteMachine()
 	if cfg.Before != nil {
 		if err := cfg.Before(n); err != nil {
-			n.log.Close()
 			return nil, err
 		}
 	}
@@ -160,7 +163,6 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 		n.commitMark.close()
 		n.cancel()
 		n.trans.Close()
-		n.log.Close()
 		return nil, err
 	}
 	n.serveCalls()

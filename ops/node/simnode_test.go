@@ -170,6 +170,11 @@ func (p *simProcess) open(j *join.Joiner) error {
 	if err := p.openStorage(nil); err != nil {
 		return err
 	}
+	defer func() { // also after a fatal error, which ends this goroutine
+		if !p.opened.Load() {
+			_ = p.closeStorage() // the start has failed already
+		}
+	}()
 	p.users.Go(func() { _ = p.reserve.Run(p.ctx) }) // it does not fail
 	p.machine.OnApplied(p.checkApplied)
 	unsure, err := p.machine.UnsureInline()
@@ -177,7 +182,7 @@ func (p *simProcess) open(j *join.Joiner) error {
 		err = p.openCluster(p.ctx, p.on.creds, j)
 	}
 	if err != nil {
-		return errors.Join(err, p.closeStorage())
+		return err
 	}
 	defer p.opened.Store(true)
 	p.checkInlineRestored(unsure)
