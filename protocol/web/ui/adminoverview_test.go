@@ -163,6 +163,7 @@ func (w *watchers) machinesFail() {
 	for query, want := range map[string]string{"": "No quorum", "?lang=vi": "Mất quorum"} {
 		phone.do(chromedp.Navigate(fmt.Sprintf("http://%s/status%s", survivor.Admin, query)))
 		phone.see("h1", want)
+		phone.eval("stop()") // or the page's refresh could replace the next navigation
 	}
 	phone.screenshot("without-login")
 
