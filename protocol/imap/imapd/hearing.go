@@ -30,6 +30,7 @@ func (m *heard) readable() bool { return m.rights.Has(store.RightLookup | store.
 
 // listen looks at what there is to hear of now.
 func (s *session) listen(v View, w *wishes) (*hearing, error) {
+	defer s.lockHierarchy()()
 	if _, err := v.Account(s.account()); err != nil { // of one that was removed, it would seem that all mailboxes were
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/store"
@@ -76,7 +77,16 @@ func (s *session) tree(v View) (*tree, error) {
 
 var errTreeTooLarge = errors.New("imapd: the hierarchy needs more memory")
 
+// lockHierarchy lets one session of an account at a time work through all of its mailboxes. Go shares
+// the CPUs among goroutines, so hundreds of sessions that do so at once would starve Raft and other
+// users. The holder must wait neither for its client nor for memory.
+func (s *session) lockHierarchy() (unlock func()) {
+	unlock, _ = s.listers.Acquire(context.WithoutCancel(s.draining), s.account()) // no queue limit, so no error
+	return unlock
+}
+
 func (s *session) buildTree(v View, room int64) (*tree, error) {
+	defer s.lockHierarchy()()
 	boxes, err := v.Mailboxes(s.account())
 	if err != nil {
 		return nil, err
@@ -157,7 +167,12 @@ func (s *session) list(ctx context.Context, cmd *imap.Command) (answer, error) {
 		if err != nil {
 			return err
 		}
+		unlock := sync.OnceFunc(s.lockHierarchy())
+		defer unlock()
 		t.choose(args)
+		if args.ReturnStatus != nil {
+			unlock() // STATUS may read every message, which the account's other sessions must not wait for
+		}
 		for _, n := range t.nodes {
 			if !n.shown(args) {
 				continue
@@ -258,6 +273,7 @@ func (s *session) lsub(ctx context.Context, cmd *imap.Command) (answer, error) {
 		if err != nil {
 			return err
 		}
+		defer s.lockHierarchy()()
 		for _, n := range t.nodes {
 			switch {
 			case !matches(args, n.name):

@@ -3,12 +3,15 @@ package imapd
 import (
 	"context"
 	"io"
+	"math"
 	"runtime"
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/connection"
 	"github.com/quorumail/quorumail/protocol/imap"
+	"github.com/quorumail/quorumail/store"
 )
 
 // Server answers IMAP clients. Make it with New. Serve accepts connections until its context ends; EndSessions ends those of an account whose
@@ -18,7 +21,8 @@ type Server struct {
 	cfg     Config
 	recents recents
 
-	searchers *semaphore.Weighted // goroutines that help sessions to search, all together
+	searchers *semaphore.Weighted                   // goroutines that help sessions to search, all together
+	listers   *ratelimit.Semaphore[store.AccountID] // see lockHierarchy
 }
 
 // New checks the configuration and makes a server.
@@ -28,6 +32,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	cfg.fill()
 	s := &Server{cfg: cfg, recents: recents{first: map[recentKey]uint32{}}, searchers: semaphore.NewWeighted(int64(runtime.GOMAXPROCS(0)))}
+	s.listers = ratelimit.NewSemaphore[store.AccountID](1, math.MaxInt)
 	l := cfg.Limits
 	s.Server = connection.New(connection.Config{
 		Name: "imapd", TLS: cfg.TLS, Limits: connection.Limits{Sessions: l.Sessions, Rest: l.Literal, Write: l.Write, Handshake: l.Handshake, Drain: l.Drain},

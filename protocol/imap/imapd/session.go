@@ -14,9 +14,11 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/quorumail/quorumail/internal/plaintext"
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/connection"
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/protocol/membudget"
+	"github.com/quorumail/quorumail/store"
 )
 
 // session is one client's dialogue. It belongs to one goroutine.
@@ -30,8 +32,9 @@ type session struct {
 	began  time.Time
 	counts Counts
 
-	recents   *recents            // the server's
-	searchers *semaphore.Weighted // the server's
+	recents   *recents                              // the server's
+	searchers *semaphore.Weighted                   // the server's
+	listers   *ratelimit.Semaphore[store.AccountID] // the server's
 
 	bodies Store // cfg.Store for reading messages: see boundedWait
 
@@ -63,7 +66,7 @@ type session struct {
 
 func newSession(srv *Server, c *connection.Conn) *session {
 	cfg := &srv.cfg
-	s := &session{cfg: cfg, conn: c, remote: c.Remote(), began: time.Now(), counts: cfg.counts(), recents: &srv.recents, searchers: srv.searchers}
+	s := &session{cfg: cfg, conn: c, remote: c.Remote(), began: time.Now(), counts: cfg.counts(), recents: &srv.recents, listers: srv.listers, searchers: srv.searchers}
 	s.bodies = &boundedWait{Store: cfg.Store}
 	s.log = cfg.Logger.With("pkg", "imapd", "remote", s.remote)
 	c.WriteWithin, c.OnWait = s.counts.Write, s.awaitClient
