@@ -73,6 +73,10 @@ func (a *away) awaitAnswer(id raft.ServerID) bool {
 func (t boundTransport) sendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, res *raft.AppendEntriesResponse) error {
 	last := t.n.raft.LastIndex()
 	for resends := 0; ; resends++ {
+		// After a revert, the member may have had another leader in that term, and would stop as diverged.
+		if req.Term < t.n.raft.CurrentTerm() {
+			return errNotLeader
+		}
 		err := t.NetworkTransport.AppendEntries(id, bindAddress(id, to), req, res)
 		if err == nil || !t.away.awaitAnswer(id) || resends == maxResends || t.n.raft.LastIndex() != last {
 			return err

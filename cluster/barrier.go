@@ -112,7 +112,7 @@ func (n *Node) askBarrier() (uint64, error) {
 	if len(res) != 8 && len(res) != commitNewsBytes {
 		return 0, errors.New("the leader sent a malformed reply to a read barrier")
 	}
-	if err := n.checkBarrier(res); err != nil {
+	if err := n.checkBarrier(leader, res); err != nil {
 		return 0, err
 	}
 	n.hearNews(leader, res)
@@ -270,7 +270,10 @@ func (n *Node) confirmTerm(ctx context.Context, term uint64) error {
 	return nil
 }
 
-func (n *Node) handleTerm(context.Context, ServerID, []byte) ([]byte, error) {
+func (n *Node) handleTerm(_ context.Context, from ServerID, _ []byte) ([]byte, error) {
+	if n.outvoted().has(from) {
+		return nil, errCommitted
+	}
 	return binary.BigEndian.AppendUint64(nil, n.raft.CurrentTerm()), nil
 }
 

@@ -74,30 +74,39 @@ func (c committedLog) replaces(e *raft.Log) bool {
 	return own.Term != e.Term || own.Type != e.Type || !bytes.Equal(own.Data, e.Data)
 }
 
-// protectCommitted returns an error for a request that must not reach Raft. If the leader has
-// committed the conflicting entry too, it ends the node.
+// protectCommitted returns an error for a request that must not reach Raft.
 func (n *Node) protectCommitted(a *raft.AppendEntriesRequest) error {
 	c := n.committedLog()
 	if a.Term < n.raft.CurrentTerm() { // Raft refuses it
 		return nil
 	}
-	if a.PrevLogEntry <= a.LeaderCommitIndex && c.contradicts(a.PrevLogEntry, a.PrevLogTerm) {
-		return n.diverged(a.PrevLogEntry)
+	if c.contradicts(a.PrevLogEntry, a.PrevLogTerm) {
+		// Raft cannot compare an entry before the start of its log, and would acknowledge the request.
+		if _, overlaps := n.overlapsState(a); overlaps || a.PrevLogEntry <= a.LeaderCommitIndex {
+			return n.resolveConflict(a, a.PrevLogEntry)
+		}
+		return nil // Raft refuses it, and the leader goes back to the first conflict
 	}
 	for _, e := range a.Entries {
-		switch {
-		case e.Index > c.end:
-			return nil
-		case !c.replaces(e):
-		case e.Index <= a.LeaderCommitIndex:
-			return n.diverged(e.Index)
-		case c.contradicts(a.PrevLogEntry, a.PrevLogTerm):
-			return nil // Raft refuses it, and the leader goes back to the first conflict
-		default:
-			return n.refuseConflict(a.Term, e.Index)
+		if e.Index <= c.end && c.replaces(e) {
+			return n.resolveConflict(a, e.Index)
 		}
 	}
 	return nil
+}
+
+// resolveConflict refuses a leader that has another entry at a committed index. It ends this node if
+// the leader has committed that entry too, and may have a quorum.
+func (n *Node) resolveConflict(a *raft.AppendEntriesRequest, index uint64) error {
+	switch {
+	case n.outvote(a):
+		// Raft must learn of the term all the same, to refuse what that node sent in earlier ones.
+		n.trans.inject(n.ctx.Done(), &raft.AppendEntriesRequest{RPCHeader: a.RPCHeader, Term: a.Term})
+		return errCommitted
+	case index <= a.LeaderCommitIndex:
+		return n.diverged(index)
+	}
+	return n.refuseConflict(a.Term, index)
 }
 
 // conflicts is what this node remembers of leaders that it may have to refuse.
@@ -107,6 +116,7 @@ type conflicts struct {
 	leader      string    // the first one of that term; guarded by mu
 	refusedTerm uint64    // guarded by mu
 	refusedAt   time.Time // the first refusal in that term; guarded by mu
+	outvoted    outvoted  // guarded by mu
 }
 
 // checkOneLeader refuses a second leader of a term, which only a revert can cause. The quorum thus stays
@@ -128,6 +138,9 @@ func (n *Node) checkOneLeader(a *raft.AppendEntriesRequest) error {
 	c.mu.Unlock()
 	if second {
 		return n.refuseConflict(a.Term, n.appliedMark().Index)
+	}
+	if o := n.outvoted(); o.has(ServerID(a.ID)) && o.term == a.Term {
+		return errCommitted // heartbeats too, so that it steps down
 	}
 	return nil
 }
@@ -152,15 +165,18 @@ func (n *Node) refuseConflict(term, index uint64) error {
 }
 
 // checkBarrier keeps a reader from taking this node's entry for the leader's at the same index.
-func (n *Node) checkBarrier(news []byte) error {
+func (n *Node) checkBarrier(leader ServerID, news []byte) error {
 	if len(news) != commitNewsBytes {
 		return nil
 	}
 	index, entryTerm, term := binary.BigEndian.Uint64(news), binary.BigEndian.Uint64(news[8:]), binary.BigEndian.Uint64(news[16:])
-	if n.committedLog().contradicts(index, entryTerm) && term >= n.raft.CurrentTerm() {
-		return n.diverged(index)
+	switch {
+	case !n.committedLog().contradicts(index, entryTerm) || term < n.raft.CurrentTerm():
+		return nil
+	case n.quorumLacks(term, leader):
+		return errCommitted
 	}
-	return nil
+	return n.diverged(index)
 }
 
 func (n *Node) diverged(index uint64) error {

@@ -105,3 +105,35 @@ func TestVoterLearnsOfItsRevertFromACandidateOfAnOlderTerm(t *testing.T) {
 	}
 	expectAbstention(t, candidate, voter)
 }
+
+// A node that was paused can still have requests of its earlier terms to send.
+func TestEarlierRequestOfAnOutvotedLeaderDoesNotEndTheNode(t *testing.T) {
+	leader, returned, n := twoFollowers(t)
+	if err := errors.Join(leader.Propose(inTime(t), []byte("ours")), n.ReadBarrier(inTime(t))); err != nil {
+		t.Fatal(err)
+	}
+	if trouble := n.Meet(leader.id).Trouble; trouble != "" {
+		t.Fatal(trouble)
+	}
+	at := n.appliedMark()
+	conflicting := func(term uint64) error {
+		return n.screen(raft.RPC{Command: &raft.AppendEntriesRequest{
+			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(returned.id)}, Term: term,
+			Entries: []*raft.Log{{Index: at.Index, Term: at.Term, Data: []byte("theirs")}}, LeaderCommitIndex: at.Index}})
+	}
+	if err := conflicting(at.Term + 5); !errors.Is(err, errCommitted) {
+		t.Errorf("the request of the higher term: %v", err)
+	}
+	if err := conflicting(at.Term); errors.Is(err, ErrDiverged) {
+		t.Errorf("the earlier request: %v", err)
+	}
+}
+
+func TestEntriesOfAnEarlierTermAreNotSent(t *testing.T) {
+	leader, follower, _ := twoFollowers(t)
+	req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: leader.raft.CurrentTerm() - 1}
+	err := leader.trans.sendEntries(raft.ServerID(follower.id), raft.ServerAddress(follower.addr), req, &raft.AppendEntriesResponse{})
+	if !errors.Is(err, errNotLeader) {
+		t.Errorf("the request was sent: %v", err)
+	}
+}

@@ -22,7 +22,8 @@
 // while Raft's configuration has its old address.
 //
 // Disks that go back in time: the greetings also say which committed entry each member has held. A node whose log ends before that does not vote
-// (reverted.go). A node that finds a committed entry contradicted by the leader ends with ErrDiverged (diverged.go, ADR 0161).
+// (reverted.go). A node that finds a committed entry contradicted by the leader ends with ErrDiverged (diverged.go, ADR 0161),
+// unless a quorum has not followed that leader (outvoted.go).
 //
 // Snapshots: a new node, or a member that the log no longer reaches, pulls the state as key ranges from any voter, and continues with any other
 // (ranges.go, pull.go, ADR 0144). One goroutine pulls; on the source, one measures the state. With 0.2.0, a snapshot is one stream (fetch.go, snapshot.go).

@@ -102,11 +102,16 @@ func (n *Node) lastGreeting(id ServerID) greeted {
 	return n.meetings.greetings[id]
 }
 
-// mayVoteFor returns errReverted unless this node may support a candidate whose log ends at end. A
+// mayVoteFor returns an error unless this node may support a candidate whose log ends at end. A
 // reverted node may do so if all voters are present and none has a longer log: nothing more can be
 // saved then, and a cluster in which most nodes were reverted would otherwise never have a leader.
 func (n *Node) mayVoteFor(candidate ServerID, end logMark) error {
-	if !n.Reverted() {
+	outvoted := n.outvoted()
+	if outvoted.has(candidate) {
+		return errCommitted
+	}
+	// Entries of an outvoted history will never come back, so this node must not wait for them.
+	if !n.Reverted() || n.book.held(n.cfg.ID).Term <= outvoted.term {
 		return nil
 	}
 	for _, s := range n.otherVoters() {
@@ -125,7 +130,7 @@ func (n *Node) checkVoteRequest(command any) error {
 	case *raft.RequestPreVoteRequest:
 		return n.mayVoteFor(ServerID(r.ID), logMark{r.LastLogTerm, r.LastLogIndex})
 	case *raft.RequestVoteRequest:
-		return n.mayVoteFor(ServerID(r.ID), logMark{r.LastLogTerm, r.LastLogIndex})
+		return cmp.Or(n.checkElectionTerm(r.Term), n.mayVoteFor(ServerID(r.ID), logMark{r.LastLogTerm, r.LastLogIndex}))
 	}
 	return nil
 }

@@ -163,33 +163,77 @@ func TestClusterOfRevertedNodesElectsTheLongestLog(t *testing.T) {
 
 // Nobody who runs can know of the revert, so the old leader has mail that the cluster lacks.
 func TestDivergedNodeStopsAndItsMailIsMerged(t *testing.T) {
-	c := startCluster(t, 3, 0)
-	leader, reverted, behind := c.roles()
+	testDivergedNode(t, 3, 0, syscall.SIGSTOP)
+}
+
+// Raft alone would prefer the log with the higher term, and the nodes that were serving would stop.
+func TestDivergedNodeWithAHigherTermDoesNotStopTheQuorum(t *testing.T) {
+	t.Run("paused", func(t *testing.T) { testDivergedNode(t, 3, 3, syscall.SIGSTOP) })
+	t.Run("killed", func(t *testing.T) { testDivergedNode(t, 3, 3, syscall.SIGKILL) })
+	t.Run("two of five", func(t *testing.T) { testDivergedNode(t, 5, 3, syscall.SIGSTOP) })
+}
+
+// forceElection restarts a node that the quorum needs.
+func (c *devCluster) forceElection(restarted, other int) {
+	c.takeDown(restarted, syscall.SIGKILL)
+	c.until("the other node is a candidate", func() bool { st, _ := c.statusOf(other); return st.State == "candidate" })
+	c.restart(restarted)
+}
+
+func testDivergedNode(t *testing.T, nodes, lostElections int, fault syscall.Signal) {
+	c := startCluster(t, nodes, 0)
+	var all []int
+	for leader := c.leader(); len(all) < nodes; {
+		all = append(all, (leader+len(all))%nodes)
+	}
+	minority, quorum := all[:nodes/2], all[nodes/2:]
+	leader, reverted, behind := minority[0], quorum[0], quorum[1]
 	c.deliverSubjects(t, leader, "common")
-	c.awaitSubjects(t, "common", 0, 1, 2)
-	c.takeDown(behind, syscall.SIGKILL)
+	c.awaitSubjects(t, "common", all...)
+	for _, i := range quorum[1:] {
+		c.takeDown(i, syscall.SIGKILL)
+	}
 	c.deliverSubjects(t, reverted, "earlier")
 	revert := c.snapshotDisk(t, reverted) // if this costs the leader its term, the new leader gets the same one
+	for range lostElections {
+		c.forceElection(leader, reverted)
+	}
 	c.deliverSubjects(t, leader, "lost1", "lost2")
+	c.awaitSubjects(t, "common earlier lost1 lost2", minority...)
 	old, _ := c.statusOf(leader)
-	c.takeDown(leader, syscall.SIGSTOP)
+	for _, i := range minority {
+		c.takeDown(i, fault)
+	}
 	revert()
-	c.serveWithoutWaiting(reverted)
-	c.restart(behind)
+	for _, i := range quorum {
+		c.serveWithoutWaiting(i)
+	}
+	c.until("the quorum serves", func() bool { return c.readyz(behind) })
 	c.deliverSubjects(t, behind, "new1", "new2", "new3")
 	c.until("the new log is the longer one", func() bool {
 		c.command(behind, "set", "health.alert_after", "1m")
 		st, _ := c.statusOf(behind)
 		return st.Applied > old.Last+10
 	})
-	c.signal(leader, syscall.SIGCONT)
-	c.until("the old leader stops", func() bool {
-		if st, _ := c.statusOf(leader); st.Term > old.Term && st.Applied > old.Last+10 {
-			t.Fatal("the diverged node applies the entries of the new leader")
+	for _, i := range minority {
+		if fault == syscall.SIGSTOP {
+			c.signal(i, syscall.SIGCONT)
+		} else {
+			c.serveWithoutWaiting(i)
 		}
-		return c.runningPID(leader) == 0
-	})
-	mentions(t, c.logOf(leader), "quorumail merge")
+	}
+	for _, i := range minority {
+		c.until("the diverged node stops", func() bool {
+			if st, _ := c.statusOf(i); st.Term > old.Term && st.Applied > old.Last+10 {
+				t.Fatal("the diverged node applies the entries of the new leader")
+			}
+			if slices.ContainsFunc(quorum, func(i int) bool { return c.runningPID(i) == 0 }) {
+				t.Fatal("a node of the quorum has stopped")
+			}
+			return strings.Contains(c.logOf(i), "quorumail merge") && c.runningPID(i) == 0
+		})
+	}
+	c.awaitSubjects(t, "common earlier new1 new2 new3", quorum...)
 	mentions(t, c.fails(leader, "serve"), "may hold the only copy")
 
 	for _, want := range []string{"Merged 2 messages", "Skipped 2 merged earlier"} {
@@ -222,11 +266,12 @@ func TestDivergenceWithinATermIsNoticed(t *testing.T) {
 	stopped := func(i int) bool {
 		return strings.Contains(c.logOf(i), "may hold the only copy") && c.runningPID(i) == 0
 	}
-	// On a busy machine the old history may have had more elections. It wins then, and the new one stops.
-	c.until("one history stops", func() bool { return stopped(other) || stopped(behind) && stopped(reverted) })
-	if stopped(other) {
-		mentions(t, c.command(behind, "merge", c.dataDir(other)), "Merged 1 message")
+	c.until("one history stops", func() bool { return stopped(other) || stopped(behind) || stopped(reverted) })
+	if !stopped(other) {
+		t.Fatal("the quorum has stopped")
 	}
+	c.awaitSubjects(t, "common new1 new2 new3 new4", behind)
+	mentions(t, c.command(behind, "merge", c.dataDir(other)), "Merged 1 message")
 }
 
 // tamper changes a display name in the state of a stopped node, as a bug or bad memory could.
