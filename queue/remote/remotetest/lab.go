@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -79,7 +80,11 @@ func Program(t testing.TB, name, debianPackage string) string {
 	return ""
 }
 
-// FreePort finds a port of a local address that nobody listens on.
+// reserved holds the results of FreePort until their tests end. The kernel may offer a port again before
+// its server has started, and Postfix uses only the last of two services on one port.
+var reserved sync.Map
+
+// FreePort finds a port of a local address that nobody listens on, and that no running test of this process has.
 func FreePort(t testing.TB, ip string) netip.AddrPort {
 	t.Helper()
 	l, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
@@ -87,7 +92,12 @@ func FreePort(t testing.TB, ip string) netip.AddrPort {
 		t.Skipf("no port at %s: %v", ip, err)
 	}
 	defer l.Close()
-	return l.Addr().(*net.TCPAddr).AddrPort()
+	address := l.Addr().(*net.TCPAddr).AddrPort()
+	if _, taken := reserved.LoadOrStore(address, true); taken {
+		return FreePort(t, ip)
+	}
+	t.Cleanup(func() { reserved.Delete(address) })
+	return address
 }
 
 // Path is that of something in the lab.
