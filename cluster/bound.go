@@ -79,6 +79,9 @@ func (n *Node) screen(rpc raft.RPC) error {
 		}
 		return n.protectCommitted(a)
 	}
+	if r, ok := rpc.Command.(*raft.RequestPreVoteRequest); ok {
+		n.forgetFormerLeader(r.ProtocolVersion)
+	}
 	return n.checkVoteRequest(rpc.Command)
 }
 
@@ -196,7 +199,12 @@ func (t boundTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, req
 	if err := t.n.mayAskForVote(id, logMark{req.LastLogTerm, req.LastLogIndex}, true); err != nil {
 		return err
 	}
-	return t.NetworkTransport.RequestVote(id, bindAddress(id, to), req, res)
+	began := time.Now()
+	if err := t.NetworkTransport.RequestVote(id, bindAddress(id, to), req, res); err != nil {
+		return err
+	}
+	t.n.noteVoteResponse(time.Since(began))
+	return nil
 }
 
 // RequestPreVote asks whether a vote would be given, if this node wants to lead.

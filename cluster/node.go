@@ -113,6 +113,9 @@ type Node struct {
 	streams  map[string]func(ctx context.Context, from ServerID, c net.Conn)                 // guarded by mu
 	follows  map[ServerID]followed                                                           // guarded by mu
 
+	configMu      sync.Mutex    // see reconfigure
+	electionLimit electionLimit // guarded by configMu
+
 	leaderMu     sync.Mutex
 	leaderChange chan struct{} // closed and replaced when the known leader changes; guarded by leaderMu
 
@@ -214,10 +217,13 @@ func setDefaults(cfg *Config) {
 // pooledConnections is how many unused Raft connections to each member stay open.
 const pooledConnections = 4
 
+// rpcTimeout is how long a Raft connection may make no progress.
+const rpcTimeout = 5 * time.Second
+
 func (n *Node) startRaft(dir string) error {
 	logger := hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Warn, Output: newRaftWarnings(n.cfg.Logger), DisableTime: true})
 	n.layer = newStreamLayer(n)
-	n.trans = newBoundTransport(&raft.NetworkTransportConfig{Stream: n.layer, MaxPool: pooledConnections, Timeout: 5 * time.Second, MaxRPCsInFlight: 1, Logger: logger}, n.layer.portions, n)
+	n.trans = newBoundTransport(&raft.NetworkTransportConfig{Stream: n.layer, MaxPool: pooledConnections, Timeout: rpcTimeout, MaxRPCsInFlight: 1, Logger: logger}, n.layer.portions, n)
 	rc := raft.DefaultConfig()
 	rc.LocalID = raft.ServerID(n.cfg.ID)
 	rc.Logger = logger
@@ -230,13 +236,26 @@ func (n *Node) startRaft(dir string) error {
 	rc.SnapshotThreshold = n.cfg.SnapshotEntries
 	rc.SnapshotInterval = snapshotInterval(n.cfg.SnapshotEntries)
 	rc.TrailingLogs = n.cfg.TrailingEntries
+	n.configMu.Lock() // an election may begin before n.raft is set
+	defer n.configMu.Unlock()
 	var err error
-	n.raft, err = raft.NewRaft(rc, fsm{n}, n.logs, n.log, &snapshots{machine: n.cfg.Machine, retention: &n.retention, fs: n.cfg.FS, dir: dir}, n.trans)
+	n.raft, err = raft.NewRaft(rc, fsm{n}, n.logs, timedVotes{n.log, n}, &snapshots{machine: n.cfg.Machine, retention: &n.retention, fs: n.cfg.FS, dir: dir}, n.trans)
 	if err != nil {
 		return fmt.Errorf("start Raft: %w", err)
 	}
 	n.leaderWrites.raft.Store(n.raft)
 	return nil
+}
+
+// reconfigure changes some of Raft's settings, without undoing a concurrent change of others.
+func (n *Node) reconfigure(change func(*raft.ReloadableConfig)) {
+	n.configMu.Lock()
+	defer n.configMu.Unlock()
+	rc := n.raft.ReloadableConfig()
+	change(&rc)
+	if err := n.raft.ReloadConfig(rc); err != nil {
+		n.cfg.Logger.Error("failed to change Raft's settings", "pkg", "cluster", "err", err)
+	}
 }
 
 // snapshotInterval is how often Raft looks whether there are so many new entries: every 5 s for the default, in proportion else.
@@ -256,15 +275,8 @@ func (n *Node) boundLog() {
 		case <-n.ctx.Done():
 			return
 		case <-t.C:
-			rc := n.raft.ReloadableConfig()
 			persist, trailing := logBounds(n.cfg, n.log.AverageBytes())
-			if rc.SnapshotThreshold == persist && rc.TrailingLogs == trailing {
-				continue
-			}
-			rc.SnapshotThreshold, rc.TrailingLogs = persist, trailing
-			if err := n.raft.ReloadConfig(rc); err != nil {
-				n.cfg.Logger.Error("failed to truncate the Raft log", "pkg", "cluster", "err", err)
-			}
+			n.reconfigure(func(rc *raft.ReloadableConfig) { rc.SnapshotThreshold, rc.TrailingLogs = persist, trailing })
 		}
 	}
 }
@@ -342,6 +354,7 @@ func (n *Node) followLeader() {
 		case <-n.ctx.Done():
 			return
 		case <-ch:
+			n.resetElections()
 			n.leaderMu.Lock()
 			close(n.leaderChange)
 			n.leaderChange = make(chan struct{})

@@ -74,11 +74,10 @@ func (n *Node) refreshOffsite() {
 		n.offsite.bandwidth.setLimit(n.cfg.OffsiteBandwidth())
 	}
 	// With the usual timeout, this node would forget its leader between two heartbeats.
-	if rc := n.raft.ReloadableConfig(); rc.HeartbeatTimeout < offsiteTimeout {
-		rc.HeartbeatTimeout, rc.ElectionTimeout = offsiteTimeout, offsiteTimeout
-		if err := n.raft.ReloadConfig(rc); err != nil {
-			n.cfg.Logger.Error("failed to set the heartbeat timeout of a replica", "pkg", "cluster", "err", err)
-		}
+	if n.raft.ReloadableConfig().HeartbeatTimeout < offsiteTimeout {
+		n.reconfigure(func(rc *raft.ReloadableConfig) {
+			rc.HeartbeatTimeout, rc.ElectionTimeout = offsiteTimeout, offsiteTimeout
+		})
 	}
 }
 

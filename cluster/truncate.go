@@ -13,18 +13,11 @@ import (
 func (n *Node) TruncateLog(keep uint64) error {
 	n.retention.freeing.Add(1)
 	defer n.retention.freeing.Add(-1)
-	rc := n.raft.ReloadableConfig()
-	short := rc
-	short.TrailingLogs = min(keep, rc.TrailingLogs)
-	if err := n.raft.ReloadConfig(short); err != nil {
-		return fmt.Errorf("truncate the Raft log: %w", err)
-	}
+	var usual uint64
+	n.reconfigure(func(rc *raft.ReloadableConfig) { usual, rc.TrailingLogs = rc.TrailingLogs, min(keep, rc.TrailingLogs) })
+	defer n.reconfigure(func(rc *raft.ReloadableConfig) { rc.TrailingLogs = usual })
 	// If boundLog restores the usual length meanwhile, the log merely stays longer.
-	err := n.raft.Snapshot().Error()
-	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
-		err = nil
-	}
-	if err = errors.Join(err, n.raft.ReloadConfig(rc)); err != nil {
+	if err := n.raft.Snapshot().Error(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
 		return fmt.Errorf("truncate the Raft log: %w", err)
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
@@ -20,6 +21,8 @@ type disk struct {
 	mode  string        // "", "fail" or "hang"; guarded by mu
 	over  bool          // the process ended: nothing breaks any more; guarded by mu
 	works chan struct{} // closed when it no longer hangs; guarded by mu
+
+	voteDelay time.Duration // how long it takes to save a term or a vote; guarded by mu
 }
 
 func newDisk(under vfs.FS) *disk {
@@ -54,13 +57,15 @@ func (d *disk) releaseHanging() {
 
 func (d *disk) write(op errorfs.Op) error {
 	d.mu.Lock()
-	mode, works := d.mode, d.works
+	mode, works, voteDelay := d.mode, d.works, d.voteDelay
 	d.mu.Unlock()
 	switch {
 	case mode == "fail":
 		return errBroken
 	case mode == "hang" && mayHang(op):
 		<-works
+	case op.Kind == errorfs.OpRename && strings.HasPrefix(path.Base(op.Path), "stable"):
+		time.Sleep(voteDelay) // the injected fault, on the bubble's clock
 	}
 	return nil
 }
