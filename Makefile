@@ -74,14 +74,14 @@ runtests:
 # -s links faster. The timeout only catches hangs: no test is judged by its duration. "make check" runs vet.
 TEST_FLAGS := -parallel 4 -vet=off -ldflags=-s -timeout 40m
 
-# These long tests fail if a cluster pauses for too long, so they do not share the CPUs with other packages.
-ALONE := '^TestShortRun'
+# These long tests fail if a cluster pauses for too long, so they do not share the CPUs and the disk with other tests.
+ALONE := '^TestShortRun|^TestKilledNodesLoseAndDoubleNothing'
 
 # The quick tests mostly wait, so more packages run at once than there are CPUs. The long tests keep the CPUs busy.
 test: runtests ## run the quick tests of the whole product; as root on Debian, installs the few clients that they need
 	@.ci/tools $(if $(QUORUMAIL_LONG),packages,clients)
 	@$(RUNTESTS) $(if $(QUORUMAIL_LONG),,-quick) $(SLOWEST) ./... -- -p $(PACKAGES) $(TEST_FLAGS) $(if $(QUORUMAIL_LONG),-skip $(ALONE))
-	@$(if $(QUORUMAIL_LONG),$(RUNTESTS) -costs bin/test-costs-alone.tsv ./jepsen/cmd/jepsen -- $(TEST_FLAGS) -run $(ALONE))
+	@$(if $(QUORUMAIL_LONG),$(RUNTESTS) -costs bin/test-costs-alone.tsv ./jepsen/cmd/jepsen ./cmd/quorumail -- -p 1 $(TEST_FLAGS) -run $(ALONE))
 
 test-long: ## run every test, as CI does; as root on Debian, installs the mail, DNS and LDAP servers that they need
 	@$(MAKE) --no-print-directory test QUORUMAIL_LONG=1
