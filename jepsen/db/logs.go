@@ -9,11 +9,15 @@ import (
 // a state that had to be rebuilt.
 var broken = regexp.MustCompile(`(?i)\bpanic\b|^fatal error: |DATA RACE|state differs from the majority|invariant|^goroutine \d+ \[`)
 
+// panicOfFirstRelease matches a bug of 0.1.0, which upgrade tests run: at shutdown, gossip can read the
+// closed state. The current code has no such method in package main.
+var panicOfFirstRelease = regexp.MustCompile(`(?m)^panic: pebble: closed\n\ngoroutine .*\n(.+\n\t.+\n)+main\.\(\*node\)\.refuse\(`)
+
 // suspicious are the lines of a log that a checker shall see, each kind of trace by its first line.
 func suspicious(log []byte) []string {
 	var out []string
 	inTrace := false
-	for line := range bytes.Lines(log) {
+	for line := range bytes.Lines(panicOfFirstRelease.ReplaceAll(log, nil)) {
 		line = bytes.TrimRight(line, "\n")
 		hit := broken.Match(line)
 		if hit && !(inTrace && bytes.HasPrefix(line, []byte("goroutine "))) {

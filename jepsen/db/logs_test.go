@@ -26,3 +26,18 @@ time=4 level=ERROR msg="session ended in a panic" err="index out of range" stack
 		t.Errorf("a node that stops on purpose: %q", got)
 	}
 }
+
+func TestOnlyTheKnownPanicOfTheFirstReleaseIsExcused(t *testing.T) {
+	trace := func(reason, caller string) string {
+		return "panic: " + reason + "\n\ngoroutine 93 [running]:\nreplica.(*Replica).View(...)\n\treplica.go:88\n" + caller + "(0x1)\n\tmembers.go:43\n"
+	}
+	known := trace("pebble: closed", "main.(*node).refuse")
+	if got := suspicious([]byte(known)); got != nil {
+		t.Errorf("the known panic: %q", got)
+	}
+	for _, other := range []string{trace("pebble: closed", "node.(*Node).refuse"), trace("index out of range", "main.(*node).refuse")} {
+		if got := suspicious([]byte(other + known + other)); len(got) != 2 {
+			t.Errorf("found %q, want twice the first line of\n%s", got, other)
+		}
+	}
+}
