@@ -196,10 +196,10 @@ func (t boundTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r
 
 // RequestVote asks for a vote.
 func (t boundTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, req *raft.RequestVoteRequest, res *raft.RequestVoteResponse) error {
+	began := time.Now() // the exchange of marks also counts against the election timeout
 	if err := t.n.mayAskForVote(id, logMark{req.LastLogTerm, req.LastLogIndex}, true); err != nil {
 		return err
 	}
-	began := time.Now()
 	if err := t.NetworkTransport.RequestVote(id, bindAddress(id, to), req, res); err != nil {
 		return err
 	}
@@ -212,10 +212,14 @@ func (t boundTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 	if err := t.n.letsOthersLead(); err != nil {
 		return err
 	}
-	if err := t.n.mayAskForVote(id, logMark{req.LastLogTerm, req.LastLogIndex}, false); err != nil {
+	end := logMark{req.LastLogTerm, req.LastLogIndex}
+	if err := t.n.mayAskForVote(id, end, false); err != nil {
 		return err
 	}
-	return t.NetworkTransport.RequestPreVote(id, bindAddress(id, to), req, res)
+	if err := t.NetworkTransport.RequestPreVote(id, bindAddress(id, to), req, res); err != nil {
+		return err
+	}
+	return t.n.deferToRival(end) // only now, because the two requests may have crossed
 }
 
 // InstallSnapshot has the member pull the state, or sends it on a connection of its own.

@@ -125,7 +125,15 @@ func (n *Node) transferTo(s Server) error {
 		return fmt.Errorf("%s: %w", s.ID, err)
 	}
 	n.trans.away.releaseAll()
-	// No deadline is needed: Raft ends a transfer after an election timeout.
+	if n.cfg.IsWitness(n.cfg.ID) {
+		return n.transferAsWitness(s)
+	}
+	return n.askRaftToTransfer(s)
+}
+
+// askRaftToTransfer needs no deadline: Raft waits one election timeout for the successor's response,
+// and another for the end of its own term.
+func (n *Node) askRaftToTransfer(s Server) error {
 	f := n.raft.LeadershipTransferToServer(raft.ServerID(s.ID), raft.ServerAddress(s.Address))
 	return n.awaitFuture(n.ctx, "transfer leadership", f)
 }

@@ -231,7 +231,12 @@ func (n *Node) isClose(ctx context.Context, id ServerID) error {
 	if len(raw) != 8 {
 		return errors.New("the node sent a malformed log index")
 	}
-	if applied := binary.BigEndian.Uint64(raw); applied+caughtUpEntries < commit {
+	applied := binary.BigEndian.Uint64(raw)
+	if applied+caughtUpEntries >= commit {
+		return nil
+	}
+	// Each election appends a no-op entry, which is never applied.
+	if last, err := n.lastForMachine(commit); err != nil || applied < last {
 		return fmt.Errorf("the node has applied %d of %d entries", applied, commit)
 	}
 	return nil

@@ -116,6 +116,8 @@ type Node struct {
 	configMu      sync.Mutex    // see reconfigure
 	electionLimit electionLimit // guarded by configMu
 
+	rival atomic.Pointer[rival] // see deferToRival
+
 	leaderMu     sync.Mutex
 	leaderChange chan struct{} // closed and replaced when the known leader changes; guarded by leaderMu
 

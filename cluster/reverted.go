@@ -128,10 +128,18 @@ func (n *Node) mayVoteFor(candidate ServerID, end logMark) error {
 func (n *Node) checkVoteRequest(command any) error {
 	switch r := command.(type) {
 	case *raft.RequestPreVoteRequest:
-		return n.mayVoteFor(ServerID(r.ID), logMark{r.LastLogTerm, r.LastLogIndex})
+		return n.admitCandidate(ServerID(r.ID), logMark{r.LastLogTerm, r.LastLogIndex})
 	case *raft.RequestVoteRequest:
-		return cmp.Or(n.checkElectionTerm(r.Term), n.mayVoteFor(ServerID(r.ID), logMark{r.LastLogTerm, r.LastLogIndex}))
+		return cmp.Or(n.checkElectionTerm(r.Term), n.admitCandidate(ServerID(r.ID), logMark{r.LastLogTerm, r.LastLogIndex}))
 	}
+	return nil
+}
+
+func (n *Node) admitCandidate(id ServerID, end logMark) error {
+	if err := n.mayVoteFor(id, end); err != nil {
+		return err
+	}
+	n.noteRival(id, end)
 	return nil
 }
 

@@ -3,6 +3,8 @@ package cluster
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -34,5 +36,34 @@ func TestEntriesUnderWayToAWitnessAreCounted(t *testing.T) {
 		if got := a.unacknowledged("far", index); got != want {
 			t.Errorf("%d entries up to %d are not acknowledged, want %d", got, index, want)
 		}
+	}
+}
+
+func TestWitnessDefersToAStoreNodeForHalfOfTheTimeAtMost(t *testing.T) {
+	const requests = 4 * rivalHeadStart
+	for name, c := range map[string]struct {
+		self, candidate ServerID
+		logEnd          logMark
+		deferred        int
+	}{
+		"equal logs":      {"w1", "s1", logMark{2, 10}, requests / 2},
+		"a shorter log":   {"w1", "s1", logMark{2, 9}, 0},
+		"two store nodes": {"s2", "s1", logMark{2, 10}, 0},
+		"two witnesses":   {"w1", "w2", logMark{2, 10}, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := &Node{cfg: Config{ID: c.self, Heartbeat: time.Second, IsWitness: func(id ServerID) bool { return id[0] == 'w' }}}
+			deferred := 0
+			for range requests {
+				n.noteRival(c.candidate, c.logEnd)
+				if n.deferToRival(logMark{2, 10}) != nil {
+					deferred++
+				}
+				time.Sleep(n.cfg.Heartbeat) // on the bubble's clock
+			}
+			if deferred != c.deferred {
+				t.Errorf("%s: deferred %d times, want %d", name, deferred, c.deferred)
+			}
+		})
 	}
 }

@@ -141,3 +141,51 @@ func TestW3ADistantWitnessTransfersLeadershipUnderLoad(t *testing.T) {
 		}
 	})
 }
+
+// Raft's timers are random, so one failover shows little. Nothing is proposed, so the later rounds
+// also need a transfer after a long run of no-op entries.
+func TestFailoversWithADistantWitnessTakeFewElections(t *testing.T) {
+	OnlyLong(t, "fails over 80 times")
+	const rounds = 80
+	withWitness(t, func(t *testing.T, c *Cluster) {
+		c.net.SlowNode("n3", 80*time.Millisecond, 0)
+		witness, _ := c.running(c.member("n3"))
+		leader, follower := "n1", "n2"
+		first := witness.Status().Term
+		for range rounds {
+			c.must(t, "sleep 5s")
+			c.Kill(leader)
+			if err := c.until("the other store node leads", func() bool { return c.leads(follower) }); err != nil {
+				t.Fatal(err)
+			}
+			c.must(t, "restart "+leader)
+			leader, follower = follower, leader
+		}
+		// A failover takes a second election if the witness wins the first.
+		if elections := witness.Status().Term - first; elections > rounds*5/2 {
+			t.Errorf("%d failovers took %d elections", rounds, elections)
+		}
+		c.net.SlowNode("n3", 0, 0)
+	})
+}
+
+func TestAWitnessAppendsNothingWhileItsSuccessorIsElected(t *testing.T) {
+	withWitness(t, func(t *testing.T, c *Cluster) {
+		c.must(t, "kill n2", "propose n1 missed", "kill n1", "restart n2")
+		c.delayVotes(slowVote, "n2")
+		c.StartLoad(4)
+		if err := c.until("the witness leads", func() bool { return c.leads("n3") }); err != nil {
+			t.Fatal(err)
+		}
+		witness, _ := c.running(c.member("n3"))
+		term := witness.Status().Term
+		err := c.until("n2 leads", func() bool { return c.leads("n2") })
+		if now := witness.Status().Term; err != nil || now != term+1 {
+			t.Errorf("the transfer from term %d ended in term %d: %v", term, now, err)
+		}
+		if _, err := c.StopLoad(); err != nil {
+			t.Error(err)
+		}
+		c.must(t, "restart n1")
+	})
+}
