@@ -79,9 +79,6 @@ func (n *Node) screen(rpc raft.RPC) error {
 		}
 		return n.protectCommitted(a)
 	}
-	if r, ok := rpc.Command.(*raft.RequestPreVoteRequest); ok {
-		n.forgetFormerLeader(r.ProtocolVersion)
-	}
 	return n.checkVoteRequest(rpc.Command)
 }
 
@@ -209,6 +206,7 @@ func (t boundTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, req
 
 // RequestPreVote asks whether a vote would be given, if this node wants to lead.
 func (t boundTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, req *raft.RequestPreVoteRequest, res *raft.RequestPreVoteResponse) error {
+	t.n.forgetFormerLeader(req.ProtocolVersion)
 	if err := t.n.letsOthersLead(); err != nil {
 		return err
 	}

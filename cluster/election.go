@@ -70,7 +70,11 @@ func (n *Node) hasLeader() bool { return n.heardLeader() != "" && n.raft.State()
 // leadership transfer accepts heartbeats while it saves its new term. It is then a candidate with a
 // leader, and refuses to vote for any other node, even if it cannot win and that leader has stopped.
 // A heartbeat without a sender clears the leader. It changes neither the log, the term nor the vote.
+// It would depose a node that has just won, so it is sent only before this node asks for a pre-vote.
 func (n *Node) forgetFormerLeader(version raft.ProtocolVersion) {
+	if n.leaderWrites.raft.Load() == nil { // still starting
+		return
+	}
 	term := n.raft.CurrentTerm()
 	if n.heardLeader() != "" && n.raft.State() == raft.Candidate {
 		n.trans.inject(n.ctx.Done(), &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: version}, Term: term})
