@@ -124,25 +124,6 @@ func (n *Node) mayVoteFor(candidate ServerID, end logMark) error {
 	return nil
 }
 
-// checkVoteRequest is mayVoteFor for a request of another node.
-func (n *Node) checkVoteRequest(command any) error {
-	switch r := command.(type) {
-	case *raft.RequestPreVoteRequest:
-		return n.admitCandidate(ServerID(r.ID), logMark{r.LastLogTerm, r.LastLogIndex})
-	case *raft.RequestVoteRequest:
-		return cmp.Or(n.checkElectionTerm(r.Term), n.admitCandidate(ServerID(r.ID), logMark{r.LastLogTerm, r.LastLogIndex}))
-	}
-	return nil
-}
-
-func (n *Node) admitCandidate(id ServerID, end logMark) error {
-	if err := n.mayVoteFor(id, end); err != nil {
-		return err
-	}
-	n.noteRival(id, end)
-	return nil
-}
-
 // mayAskForVote first makes sure that this node and the voter have exchanged their marks. For a
 // binding vote, a recent exchange is not enough: the voter may have been reverted since.
 func (n *Node) mayAskForVote(voter raft.ServerID, end logMark, binding bool) error {

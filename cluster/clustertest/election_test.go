@@ -61,3 +61,16 @@ func TestElectionOnSlowDisks(t *testing.T) {
 		})
 	}
 }
+
+func TestVoterThatMissedAMembershipChangeVotesForTheNewMember(t *testing.T) {
+	Bubble(t, func(t *testing.T) {
+		c := New(t, rand.New(rand.NewPCG(1, 1)), Options{})
+		defer c.Close()
+		c.must(t, "start 3", "lead n1", "propose n1 before", "sleep 1s", "kill n2", "join n4", "remove n3", "propose n4 missed")
+		c.must(t, "kill n1", "restart n2")
+		if _, err := c.Propose("n2", "after", 1, time.Minute); err != nil {
+			t.Fatal(err)
+		}
+		c.must(t, "restart n1", "check")
+	})
+}
