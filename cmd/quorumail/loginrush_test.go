@@ -2,35 +2,28 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"encoding/base64"
 	"fmt"
-	"maps"
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/quorumail/quorumail/cluster/clustertest"
-	"github.com/quorumail/quorumail/ops/dev"
 )
 
-// The hashes are so expensive that the last logins wait longer than a read barrier may take.
+// A login succeeds even if it waits longer for its password hash than a read barrier may take.
 func TestSimultaneousLoginsOnEveryProtocol(t *testing.T) {
 	clustertest.OnlyLong(t, "keeps two cores busy for several seconds")
 	s := newGuardSite(t)
 	s.set("auth.remember_logins", "0s")
-	s.set("auth.argon2_passes", "16")
-	user := dev.Account{Address: "slow@example.test", Password: guardPassword}
-	s.account(user.Address, nil)
-	await(t, "the node to use the new costs", func() bool {
-		s.at(t, 0).good(guardPassword+"\n", "account", "passwd", user.Address)
-		return strings.Contains(s.at(t, 0).good("", "account", "export", "--hashes"), ",t=16,")
-	})
+	user := s.account("slow@example.test", nil)
 	plain := base64.StdEncoding.EncodeToString([]byte("\x00" + user.Address + "\x00" + user.Password))
 	logins := map[string]func() error{
 		"IMAP":        func() error { return loginOver("imap", s.node, user) },
@@ -53,22 +46,53 @@ func TestSimultaneousLoginsOnEveryProtocol(t *testing.T) {
 			return httpOK(s.web.Post("https://"+s.node.HTTPS+"/auth/login", "application/json", strings.NewReader(body)))
 		},
 	}
-	// Two hashes run at a time, so the rush takes about six seconds on a machine of any speed.
-	began := time.Now()
-	if err := logins["IMAP"](); err != nil {
-		t.Fatal(err)
-	}
-	protocols := slices.Collect(maps.Keys(logins))
+	release := s.fillHashQueue()
+	var released atomic.Bool
 	var all sync.WaitGroup
-	for i := range min(max(int(12*time.Second/time.Since(began)), len(protocols)), 12*len(protocols)) {
-		protocol := protocols[i%len(protocols)]
+	for protocol, login := range logins {
+		for range 8 {
+			all.Go(func() {
+				if err := login(); err != nil {
+					t.Errorf("%s: %v", protocol, err)
+				} else if !released.Load() {
+					t.Errorf("%s: the login did not wait in the queue", protocol)
+				}
+			})
+		}
+	}
+	time.Sleep(6 * time.Second) // outlasts the timeout of a login's read barrier
+	released.Store(true)
+	release()
+	all.Wait()
+}
+
+// fillHashQueue queues expensive logins of unknown users until release cancels them. The queue
+// serves user names in turn, so a later login waits for all of them. Because they are cancelled
+// rather than completed, the length of that wait does not depend on the machine's load.
+func (s *guardSite) fillHashQueue() (release func()) {
+	const clients, requested = 400, "quorumail_directory_password_hashes_total"
+	s.set("web.max_connections_per_address", fmt.Sprint(2*clients))
+	s.set("auth.argon2_passes", "16")
+	probe := s.account("probe@example.test", nil)
+	await(s.t, "the node to use the new costs", func() bool {
+		s.at(s.t, 0).good(guardPassword+"\n", "account", "passwd", probe.Address)
+		return strings.Contains(s.at(s.t, 0).good("", "account", "export", "--hashes"), ",t=16,")
+	})
+	before := figure(s.t, s.node, requested)
+	ctx, cancel := context.WithCancel(s.t.Context())
+	var all sync.WaitGroup
+	s.t.Cleanup(all.Wait)
+	for client := range clients {
 		all.Go(func() {
-			if err := logins[protocol](); err != nil {
-				t.Errorf("%s: %v", protocol, err)
+			for attempt := 0; ctx.Err() == nil; attempt++ {
+				req, _ := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+s.node.HTTPS+"/.well-known/jmap", nil)
+				req.SetBasicAuth(fmt.Sprintf("unknown%d.%d@example.test", client, attempt), guardPassword)
+				_ = httpOK(s.web.Do(req)) // refused or cancelled
 			}
 		})
 	}
-	all.Wait()
+	await(s.t, "the queue to fill", func() bool { return figure(s.t, s.node, requested) >= before+clients })
+	return cancel
 }
 
 // lastReply sends a command after the greeting, and expects a reply that begins like one of want.
