@@ -12,8 +12,9 @@ import (
 // copied is what a client has of a mailbox that does with each response what RFC 9051 §7 says: messages by their sequence numbers.
 type copied struct {
 	list    []copiedMail
-	largest uint32 // UID that it has, or had
-	added   int    // messages of which EXISTS told
+	largest uint32          // UID that the mailbox had given out when the copy was made
+	named   map[uint32]bool // UIDs that it was told since
+	added   int             // messages of which EXISTS told
 }
 
 // copiedMail is a message of which the client knows at least that it is there.
@@ -24,7 +25,7 @@ type copiedMail struct {
 }
 
 func newCopied(m *history.Mailbox) *copied {
-	c := &copied{}
+	c := &copied{named: map[uint32]bool{}}
 	if m == nil {
 		return c
 	}
@@ -85,7 +86,7 @@ func within(ranges [][2]uint32, uid uint32) bool {
 	return slices.ContainsFunc(ranges, func(r [2]uint32) bool { return r[0] <= uid && uid <= r[1] })
 }
 
-// vanish takes out messages by their UIDs. One whose UID the client was not told yet has a greater one than all that it knows.
+// vanish takes out messages by their UIDs.
 func (c *copied) vanish(ranges [][2]uint32) (gone []copiedMail, wrong string) {
 	for _, r := range ranges {
 		if r[1]-r[0] >= maxCopied {
@@ -93,9 +94,10 @@ func (c *copied) vanish(ranges [][2]uint32) (gone []copiedMail, wrong string) {
 		}
 		for uid := r[0]; uid <= r[1]; uid++ {
 			i := slices.IndexFunc(c.list, func(m copiedMail) bool { return m.UID == uid })
-			if i < 0 && uid > c.largest {
-				i = slices.IndexFunc(c.list, func(m copiedMail) bool { return m.UID == 0 })
+			if i < 0 && uid > c.largest && !c.named[uid] {
+				i = c.unnamedAt(uid)
 			}
+			c.named[uid] = true
 			if i < 0 {
 				return gone, fmt.Sprintf("VANISHED of UID %d, which the client does not have", uid)
 			}
@@ -106,6 +108,23 @@ func (c *copied) vanish(ranges [][2]uint32) (gone []copiedMail, wrong string) {
 		}
 	}
 	return gone, ""
+}
+
+// unnamedAt returns the index of a message that EXISTS has counted and that can have a UID, or -1.
+// It need not be among the last: a FETCH can name a later message first.
+func (c *copied) unnamedAt(uid uint32) int {
+	found := -1
+	for i, m := range c.list {
+		switch {
+		case m.UID > uid:
+			return found
+		case m.UID != 0:
+			found = -1
+		case found < 0:
+			found = i
+		}
+	}
+	return found
 }
 
 func (c *copied) show(n *history.News, ch *effect) {
@@ -128,7 +147,7 @@ func (c *copied) show(n *history.News, ch *effect) {
 	if m.ID == "" {
 		m.ID = id
 	}
-	c.largest = max(c.largest, m.UID)
+	c.named[m.UID] = true
 	ch.shown = m
 }
 
