@@ -67,4 +67,11 @@ const (
 	// FormatWorkLimits bounds the folders and ACL entries that the removal of an account takes along,
 	// and adds the steps that remove the others first.
 	FormatWorkLimits = 10
+	// FormatGuestHistory gives each guest a budget of their own in an account's history.
+	FormatGuestHistory = 10
+	// FormatLifecycles lets undelete restore every record that is declared so, deletes the records
+	// whose owner is gone, and records when a group was created.
+	FormatLifecycles = 10
+	// FormatInboxFallback delivers mail to INBOX if the folder that was chosen for it is gone.
+	FormatInboxFallback = 10
 )

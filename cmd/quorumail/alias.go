@@ -36,7 +36,11 @@ func aliasCommand(kind string) *cobra.Command {
 		cmd.Flags().String("description", "", "free-text description")
 	}
 	remove := withYes(&cobra.Command{Use: "remove ADDRESS", Short: "Remove " + article, Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		if err := confirm(cmd, fmt.Sprintf("Mail for %s will be rejected", args[0])); err != nil {
+		effect := fmt.Sprintf("Mail for %s will be rejected", args[0])
+		if kind == "group" {
+			effect += policiesDeleted
+		}
+		if err := confirm(cmd, effect); err != nil {
 			return err
 		}
 		return changeAlias(kind+".remove", "removed")(cmd, args)

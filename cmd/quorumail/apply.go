@@ -20,8 +20,9 @@ func applyCommand() *cobra.Command {
 	a := &applier{}
 	a.cmd = withYes(&cobra.Command{Use: "apply FILE", Short: "Make domains, accounts, rules and settings match a file",
 		Long: `Make the domains, accounts, shared mailboxes, aliases, groups, policy rules,
-routes and settings match a YAML file. "quorumail export-config" writes such a
-file. If FILE is -, it is read from standard input.
+routes, settings, mailing lists, rooms, webhooks and policies such as retention
+match a YAML file. "quorumail export-config" writes such a file. If FILE is -,
+it is read from standard input.
 
 The command validates the whole file, shows the differences, and asks for
 confirmation. Sections that are absent from the file are not managed. Objects
@@ -96,6 +97,10 @@ func (a *applier) apply() (err error) {
 	if err != nil {
 		return err
 	}
+	planned := plan.Diff() // without the previews, whose counts change as mail ages
+	if err := plan.Preview(a.cmd.Context(), a.api); err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
 	if a.report.Plan = plan; !wantsJSON(a.cmd) {
 		if err := printText(a.cmd, plan.Diff()); err != nil {
 			return err
@@ -111,7 +116,7 @@ func (a *applier) apply() (err error) {
 	if err := cmp.Or(tooMany, plan.CheckPermissions()); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
-	if err := a.confirm(plan); err != nil {
+	if err := a.confirm(plan, planned); err != nil {
 		return err
 	}
 	return a.execute(plan)
@@ -127,7 +132,7 @@ func (a *applier) plan() (*siteconfig.Plan, error) {
 }
 
 // confirm asks the administrator. The answer can take long, so it then checks that the plan is current.
-func (a *applier) confirm(plan *siteconfig.Plan) error {
+func (a *applier) confirm(plan *siteconfig.Plan, planned string) error {
 	if yes, _ := a.cmd.Flags().GetBool("yes"); yes {
 		return nil
 	}
@@ -138,7 +143,7 @@ func (a *applier) confirm(plan *siteconfig.Plan) error {
 		return err
 	}
 	current, err := a.plan()
-	if err == nil && current.Diff() != plan.Diff() {
+	if err == nil && current.Diff() != planned {
 		return errors.New("the site has changed since the differences were shown; nothing was applied, so run the command again")
 	}
 	return err

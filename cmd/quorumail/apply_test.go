@@ -44,8 +44,8 @@ func TestApplyAndExportConfig(t *testing.T) {
 	q.ends(0, "", "room", "add", "room@example.test", "Room")
 	q.ends(0, "", "mailing-list", "add", "news@example.test", c.Accounts[0].Address, "--archive")
 	initial, sample := export(), read("internal/siteconfig/testdata/site.yaml")
-	if strings.Contains(initial, "room@") || strings.Contains(initial, "news") {
-		t.Errorf("the export has a room or a mailing list:\n%s", initial)
+	if strings.Count(initial, "room@") != 1 || strings.Count(initial, "news") != 1 {
+		t.Errorf("the export must have the room and the mailing list only in their own sections:\n%s", initial)
 	}
 	apply(0, "+ account an@example.org", sample, "--dry-run")
 	apply(exitDrift, "differs", sample, "--check")
@@ -77,4 +77,24 @@ func TestApplyAndExportConfig(t *testing.T) {
 	expectSite(edited)
 	q.ends(0, "room@example.test", "room", "list")
 	q.ends(0, "news-archive@example.test", "mailing-list", "show", "news@example.test")
+
+	if err := os.WriteFile(filepath.Join(dir, "shop.url"), []byte("http://127.0.0.1:1/s3cret\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	resources := read("internal/siteconfig/testdata/resources.yaml")
+	apply(0, "+ retention rule example.test (messages that it deletes: 0 now", resources, "--dry-run")
+	expectSite(edited)
+	apply(0, "All changes were applied", resources, "--yes")
+	apply(0, "No changes", resources)
+	q.ends(0, `"text":" {name}\n-- "`, "signature", "show", "r.test", "--json")
+	full = export()
+	apply(0, "The site matches", full, "--check")
+	apply(0, "All changes were applied", edited, "--prune", "--yes", "--max-removals", "30")
+	expectSite(edited)
+	apply(exitFailed, "add url_file", full, "--yes")
+	apply(0, "All changes were applied", strings.Replace(full, "name: shop\n", "name: shop\n    url_file: shop.url\n", 1), "--yes")
+	expectSite(full)
+	edited = regexp.MustCompile(`    (logo|capacity|grace_days|external_only|bounce_limit): .*\n`).ReplaceAllString(strings.ReplaceAll(full, "Far@", "Near@"), "")
+	apply(0, "members: + Near@", edited, "--yes")
+	expectSite(edited)
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 )
 
+const policiesDeleted = ", and its retention rules and other policies will be deleted"
+
 func domainCommand() *cobra.Command {
 	c := &cobra.Command{Use: "domain", Short: "Manage mail domains"}
 	add := &cobra.Command{Use: "add DOMAIN", Short: "Add a domain and accept mail for it", Args: cobra.ExactArgs(1),
@@ -30,7 +32,7 @@ func domainCommand() *cobra.Command {
 	remove := withYes(&cobra.Command{Use: "remove DOMAIN", Short: "Remove a domain; remove its accounts, aliases, groups and alias domains first", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sayIfHeld(cmd, args[0], "Its removed accounts are kept until the hold is released.")
-			if err := confirm(cmd, fmt.Sprintf("Mail for %s will be rejected", args[0])); err != nil {
+			if err := confirm(cmd, fmt.Sprintf("Mail for %s will be rejected", args[0])+policiesDeleted); err != nil {
 				return err
 			}
 			return changeDomain("domain.remove", "removed")(cmd, args)

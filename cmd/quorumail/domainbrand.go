@@ -2,34 +2,25 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/resource"
 	"github.com/quorumail/quorumail/ops/admin"
 )
 
+// domainBrandCommand combines its own subcommands "set" and "show".
 func domainBrandCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "brand DOMAIN", Short: "Show or set the name and logo that the web UI shows for a domain", Args: cobra.ExactArgs(1), RunE: runDomainBrand,
-		Example: `  quorumail domain brand example.org --name "Example Ltd" --logo logo.png
-  quorumail domain brand example.org --name "" --logo ""    # remove both`})
-	c.Flags().String("name", "", "display name; \"\" for none")
-	c.Flags().String("logo", "", "PNG, JPEG or GIF file of at most 512 KiB; \"\" for none")
+	brands := resourceNamed("domain.brand")
+	c := withJSON(brands.command(brands.Set, runDomainBrand))
+	c.Use, c.Short, c.Long = "brand DOMAIN", "Show or set the name and logo that the web UI shows for a domain", ""
+	c.Example = `  quorumail domain brand example.org --name "Example Ltd" --logo logo.png
+  quorumail domain brand example.org --name "" --logo ""    # remove both`
 	return c
 }
 
-func runDomainBrand(cmd *cobra.Command, args []string) (err error) {
-	r := admin.BrandRequest{Domain: args[0], Name: ifChanged(cmd, "name", cmd.Flags().GetString)}
-	file := ifChanged(cmd, "logo", cmd.Flags().GetString)
-	if r.RemoveLogo = file != nil && *file == ""; file != nil && !r.RemoveLogo {
-		if r.Logo, err = readInput(cmd, *file, admin.MaxLogoBytes); err != nil {
-			return err
-		}
-		if len(r.Logo) == 0 {
-			return fmt.Errorf("%s is empty", *file)
-		}
-	}
-	if r.Name != nil || file != nil {
+func runDomainBrand(cmd *cobra.Command, args []string, r resource.Values) error {
+	if len(r) > 1 {
 		if _, err := call[admin.Empty](cmd, "domain.brand.set", r); err != nil {
 			return err
 		}

@@ -12,10 +12,11 @@ import (
 func exportConfigCommand() *cobra.Command {
 	c := &cobra.Command{Use: "export-config [FILE]", Short: `Write the site's configuration as a file for "apply"`,
 		Long: `Write the domains, accounts, shared mailboxes, aliases, groups, policy rules,
-routes and settings as YAML, to FILE or to standard output.
+routes, settings, mailing lists, rooms, webhooks and policies such as retention
+as YAML, to FILE or to standard output.
 
-The file contains no passwords or keys, and is not a backup. It omits rooms,
-mailing lists, and the addresses that LDAP or SCIM manages.`,
+The file contains no passwords or keys, and is not a backup. It omits the URLs
+of webhooks, and the addresses that LDAP or SCIM manages.`,
 		Example: "  quorumail export-config site.yaml",
 		Args:    cobra.MaximumNArgs(1), RunE: runExportConfig}
 	c.Flags().Bool("json", false, "write JSON instead of YAML")

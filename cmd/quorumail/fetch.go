@@ -63,7 +63,7 @@ func fetchFlags(c *cobra.Command) *cobra.Command {
 func saveFetchSource(cmd *cobra.Command, method string, r admin.FetchRequest) (err error) {
 	f := cmd.Flags()
 	r.Protocol, r.Host, r.User = f.Lookup("protocol").Value.String(), f.Lookup("host").Value.String(), f.Lookup("user").Value.String()
-	r.StartTLS, r.DeleteAfter, r.Paused = givenValue(cmd, "starttls", f.GetBool), givenValue(cmd, "delete-after", f.GetBool), givenValue(cmd, "paused", f.GetBool)
+	r.StartTLS, r.DeleteAfter, r.Paused = ifChanged(cmd, "starttls", f.GetBool), ifChanged(cmd, "delete-after", f.GetBool), ifChanged(cmd, "paused", f.GetBool)
 	if r.Port, err = f.GetUint16("port"); err != nil {
 		return err
 	}

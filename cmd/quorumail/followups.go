@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/runas"
 	"github.com/quorumail/quorumail/internal/unit"
+	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/node/offline"
@@ -52,6 +54,7 @@ func (n *followUps) command(args string) string {
 // addRemains adds the steps that a restore and a recovery have in common. survivor is the
 // former node that has become the new cluster, if there is one.
 func (n *followUps) addRemains(r offline.Remains, survivor string) {
+	n.addPausedJobs(r.PausedJobs)
 	if r.HeldMessages > 0 {
 		n.add("held-mail", fmt.Sprintf("Outgoing mail is held: %s for %s. The former cluster may already have delivered it. Inspect it, then release it (or use \"queue delete\"):",
 			plural(r.HeldMessages, "message", "messages"), plural(r.HeldRecipients, "recipient", "recipients")),
@@ -86,6 +89,20 @@ func (n *followUps) addRemains(r offline.Remains, survivor string) {
 	if r.Format < state.CommandVersion {
 		n.add("format", fmt.Sprintf("The data keeps format %d, so the version that wrote it can still run on it. Newer features stay off until you finish the upgrade, which cannot be undone:", r.Format),
 			n.command("upgrade check"), n.command("upgrade finish"))
+	}
+}
+
+// addPausedJobs leaves out the jobs for which addRemains has a step with more detail.
+func (n *followUps) addPausedJobs(jobs []admin.PausedJob) {
+	var names, commands []string
+	for _, j := range jobs {
+		if !slices.Contains([]string{"held-mail", "backups", "tier"}, j.Name) {
+			names, commands = append(names, j.Name), append(commands, n.command(cmp.Or(j.Command, "job resume --all")))
+		}
+	}
+	if slices.Sort(commands); len(names) > 0 {
+		n.add("jobs-paused", fmt.Sprintf("These jobs are paused: %s. Leave them paused in a test. If this cluster replaces the former one, resume them:", strings.Join(names, ", ")),
+			slices.Compact(commands)...)
 	}
 }
 

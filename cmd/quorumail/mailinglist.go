@@ -3,12 +3,12 @@ package main
 import (
 	"fmt"
 	"os"
-	"reflect"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/resource"
 	"github.com/quorumail/quorumail/ops/admin"
 )
 
@@ -21,8 +21,9 @@ and addresses that keep bouncing are disabled.`,
   quorumail mailing-list add news@example.org --members-file readers.txt --posters senders --senders an@example.org
   quorumail mailing-list set team@example.org --moderation others --archive
   quorumail mailing-list members team@example.org --add chi@example.org`}
-	add := mailingListFlags(&cobra.Command{Use: "add ADDRESS [MEMBER...]", Short: "Create a mailing list, or turn a group into one",
-		Args: cobra.MinimumNArgs(1), RunE: addMailingList})
+	r := resourceNamed("mailing-list")
+	add := r.command(r.Add, addMailingList)
+	add.Use, add.Args = "add ADDRESS [MEMBER...]", cobra.MinimumNArgs(1)
 	add.Flags().String("members-file", "", "file with one member's address per line")
 	members := withJSON(&cobra.Command{Use: "members ADDRESS", Short: "List, add or remove members, or resume their delivery",
 		Args: cobra.ExactArgs(1), RunE: mailingListMembers})
@@ -31,52 +32,11 @@ and addresses that keep bouncing are disabled.`,
 	members.Flags().StringSlice("remove", nil, "addresses to remove")
 	members.Flags().StringSlice("resume", nil, "members who have left or were disabled, and should get posts again")
 	c.AddCommand(add, members,
-		mailingListFlags(&cobra.Command{Use: "set ADDRESS", Short: "Change the settings of a mailing list", Args: cobra.ExactArgs(1),
-			RunE: func(cmd *cobra.Command, args []string) error {
-				r := mailingListRequest(cmd, args[0])
-				if reflect.DeepEqual(r, admin.MailingListRequest{Address: args[0]}) {
-					return usageError{fmt.Errorf("nothing to change: see %s --help", cmd.CommandPath())}
-				}
-				return change(cmd, "mailing-list.set", r, "%s: changed", args[0])
-			}}),
-		withJSON(&cobra.Command{Use: "list", Short: "List the mailing lists", Args: cobra.NoArgs,
-			RunE: func(cmd *cobra.Command, _ []string) error {
-				return queryList(cmd, "mailing-list.list", admin.Empty{}, "ADDRESS NAME MEMBERS POSTERS MODERATION OWNERS", func(l admin.MailingList) []string {
-					return []string{l.Address, l.Name, strconv.Itoa(l.DirectMembers), l.Posters, l.Moderation, strings.Join(l.Owners, ", ")}
-				})
-			}}),
 		withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show the settings of a mailing list", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				return queryFields(cmd, "mailing-list.show", admin.MailingListRequest{Address: args[0]}, mailingListFacts)
-			}}),
-		withYes(&cobra.Command{Use: "remove ADDRESS", Short: "Turn a mailing list back into a plain group", Args: cobra.ExactArgs(1),
-			RunE: func(cmd *cobra.Command, args []string) error {
-				if err := confirm(cmd, "This lets anyone write to "+args[0]+", and members who have left get its mail again"); err != nil {
-					return err
-				}
-				return change(cmd, "mailing-list.remove", admin.MailingListRequest{Address: args[0]}, "%s: now a plain group", args[0])
 			}}))
 	return c
-}
-
-func mailingListFlags(c *cobra.Command) *cobra.Command {
-	f := c.Flags()
-	f.String("name", "", "name that members see")
-	f.String("posters", "", "who may post: members (default), domain, senders or anyone")
-	f.StringSlice("senders", nil, "accounts and external addresses that may always post; replaces the current list")
-	f.StringSlice("owners", nil, "accounts that moderate and manage members; replaces the current list")
-	f.String("moderation", "", "posts that wait for an owner: none (default), others or all")
-	f.Bool("owners-add-external", false, "owners may add members at other sites")
-	f.Int("bounce-limit", 0, "days with a bounce before a member is disabled (default 5); 0: never")
-	f.Bool("archive", false, "keep posts in a shared folder that members can read")
-	return c
-}
-
-func mailingListRequest(cmd *cobra.Command, address string) admin.MailingListRequest {
-	f := cmd.Flags()
-	return admin.MailingListRequest{Address: address, Name: givenText(cmd, "name"), Posters: givenText(cmd, "posters"), Moderation: givenText(cmd, "moderation"),
-		Owners: givenValue(cmd, "owners", f.GetStringSlice), Senders: givenValue(cmd, "senders", f.GetStringSlice), Archive: givenValue(cmd, "archive", f.GetBool),
-		OwnersAddExternal: givenValue(cmd, "owners-add-external", f.GetBool), BounceLimit: givenValue(cmd, "bounce-limit", f.GetInt)}
 }
 
 // addressesInFile reads the file that a flag names, if it was given.
@@ -89,13 +49,12 @@ func addressesInFile(cmd *cobra.Command, flag string) ([]string, error) {
 	return strings.Fields(strings.TrimPrefix(string(text), "\ufeff")), err
 }
 
-func addMailingList(cmd *cobra.Command, args []string) error {
+func addMailingList(cmd *cobra.Command, args []string, r resource.Values) error {
 	listed, err := addressesInFile(cmd, "members-file")
 	if err != nil {
 		return err
 	}
-	r := mailingListRequest(cmd, args[0])
-	r.Members = append(listed, args[1:]...)
+	r["members"] = append(listed, args[1:]...)
 	return change(cmd, "mailing-list.add", r, "%s: created", args[0])
 }
 

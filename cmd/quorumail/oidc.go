@@ -83,11 +83,11 @@ func oidcFlags(c *cobra.Command) *cobra.Command {
 
 func oidcRequest(cmd *cobra.Command, name string, needsSecret bool) (r admin.OIDCRequest, err error) {
 	f := cmd.Flags()
-	list := func(flag string) *[]string { return givenValue(cmd, flag, f.GetStringSlice) }
-	option := func(flag string) *bool { return givenValue(cmd, flag, f.GetBool) }
+	list := func(flag string) *[]string { return ifChanged(cmd, flag, f.GetStringSlice) }
+	option := func(flag string) *bool { return ifChanged(cmd, flag, f.GetBool) }
 	r = admin.OIDCRequest{Name: name, Label: givenText(cmd, "label"), ClientID: givenText(cmd, "client-id"), Domains: list("domains"),
 		Scopes: list("scopes"), AddressClaim: givenText(cmd, "address-claim"), TrustAddresses: option("trust-addresses"),
-		CreateAccounts: option("create-accounts"), SessionHours: givenValue(cmd, "session-hours", f.GetInt), SiteWide: option("site-wide"),
+		CreateAccounts: option("create-accounts"), SessionHours: ifChanged(cmd, "session-hours", f.GetInt), SiteWide: option("site-wide"),
 		GroupsClaim: givenText(cmd, "groups-claim"), Required: option("required"), EmergencyAccounts: list("emergency-accounts"),
 		Audiences: list("audiences"), TokenScope: givenText(cmd, "token-scope"), CA: givenText(cmd, "ca-file")}
 	if f.Changed("role") {

@@ -81,6 +81,7 @@ func equalMessages(t *testing.T, got, want [][]byte) {
 // told that it cannot come back.
 func TestOneNodeOfThreeIsRecovered(t *testing.T) {
 	c := startCluster(t, 3, 0)
+	c.command(2, "set", "archive.send_head_to", "notary@example.test")
 	c.fill(t, 2, 12)
 	want := fetchAll(t, login(t, c.Nodes[2].IMAP, c.Accounts[0]))
 	if said := c.fails(2, "recover", "--yes"); !strings.Contains(said, "is running: stop it first") {
@@ -150,6 +151,7 @@ func TestOneNodeOfThreeIsRecovered(t *testing.T) {
 		st, ok := c.statusOf(0)
 		return ok && !st.Ready && st.State == admin.StateSuperseded
 	})
+	mentions(t, c.command(2, "job", "list"), "job resume archive-head")
 	if st, _ := c.statusOf(2); len(st.Members) != 2 {
 		t.Errorf("the members are %+v", st.Members)
 	}

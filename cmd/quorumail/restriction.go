@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -21,42 +20,12 @@ use --exempt for exceptions.`,
   quorumail restriction set example.org --networks 192.0.2.0/24 --any-network webmail
   quorumail restriction set binh@example.org --protocols webmail
   quorumail restriction show binh@example.org`}
-	c.AddCommand(restrictionSetCommand(),
+	c.AddCommand(
 		withJSON(&cobra.Command{Use: "list", Short: "List the restrictions", Args: cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
 				return queryList(cmd, "restriction.list", admin.Empty{}, restrictionColumns, restrictionRow)
 			}}),
-		withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show the combined restrictions of an account", Args: cobra.ExactArgs(1), RunE: showRestrictions}),
-		&cobra.Command{Use: "remove SCOPE", Short: "Remove a restriction", Args: cobra.ExactArgs(1),
-			RunE: func(cmd *cobra.Command, args []string) error {
-				return change(cmd, "restriction.remove", admin.RestrictionRequest{Scope: args[0]}, "%s: restriction removed", args[0])
-			}})
-	return c
-}
-
-func restrictionSetCommand() *cobra.Command {
-	c := &cobra.Command{Use: "set SCOPE", Short: "Create or change a restriction", Args: cobra.ExactArgs(1),
-		Long: `Create or change a restriction. What you do not name stays as it is. A list
-replaces the current one, and an empty list (--networks "") clears it.`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			f := cmd.Flags()
-			list := func(flag string) *[]string { return givenValue(cmd, flag, f.GetStringSlice) }
-			r := admin.RestrictionRequest{Scope: args[0], SendInternalOnly: givenValue(cmd, "internal-only", f.GetBool),
-				ReceiveInternalOnly: givenValue(cmd, "receive-internal-only", f.GetBool), Approvers: list("approvers"),
-				Protocols: list("protocols"), Networks: list("networks"), AnyNetwork: list("any-network"), Exempt: list("exempt")}
-			if r == (admin.RestrictionRequest{Scope: args[0]}) {
-				return usageError{fmt.Errorf("nothing to change: see %s --help", cmd.CommandPath())}
-			}
-			return change(cmd, "restriction.set", r, "%s: restriction saved", args[0])
-		}}
-	f := c.Flags()
-	f.Bool("internal-only", false, "send only to this site's domains")
-	f.Bool("receive-internal-only", false, "refuse mail from external senders")
-	f.StringSlice("approvers", nil, "accounts of which one must approve each external message")
-	f.StringSlice("protocols", nil, "permit only these: imap, pop3, smtp, managesieve, jmap, webmail, dav, ldap")
-	f.StringSlice("networks", nil, "permit logins only from these IP addresses and networks")
-	f.StringSlice("any-network", nil, "protocols to which --networks does not apply")
-	f.StringSlice("exempt", nil, "accounts and groups to which this restriction does not apply")
+		withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show the combined restrictions of an account", Args: cobra.ExactArgs(1), RunE: showRestrictions}))
 	return c
 }
 

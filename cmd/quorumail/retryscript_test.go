@@ -2,7 +2,9 @@ package main
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"regexp"
@@ -11,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/quorumail/quorumail/internal/oidctest"
+	"github.com/quorumail/quorumail/internal/resource"
+	"github.com/quorumail/quorumail/ops/node"
 )
 
 // retryStep is a line of retry.script, with the indented lines that follow it.
@@ -51,8 +55,25 @@ func readRetryScript(t *testing.T, path string) (steps []retryStep) {
 		case strings.HasPrefix(line, " "):
 			last := &steps[len(steps)-1]
 			last.effects = append(last.effects, fields)
+		case fields[0] == "settings":
+			steps = append(steps, settingSteps(i+1, fields[1] == "set")...)
 		default:
 			steps = append(steps, retryStep{line: i + 1, verb: fields[0], args: fields[1:]})
+		}
+	}
+	return steps
+}
+
+// settingSteps returns the calls that set or remove each scoped.Setting.
+func settingSteps(line int, set bool) (steps []retryStep) {
+	for _, r := range node.Resources() {
+		method, repeat, effect, request := r.Remove.Method, "404", "1>0", resource.Values{r.Fields[0].Name: "b.test"}
+		if set {
+			method, repeat, effect = r.Set.Method, "200", "0>1"
+			maps.Copy(request, r.Example)
+		}
+		if raw, _ := json.Marshal(request); r.Example != nil {
+			steps = append(steps, retryStep{line, "call", []string{method, repeat, string(raw)}, [][]string{{effect, r.List.Method, "{}", `"b.test"`}}})
 		}
 	}
 	return steps

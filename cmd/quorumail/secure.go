@@ -17,8 +17,9 @@ func secureCommand() *cobra.Command {
 		Long: `Revoke all access to an account immediately, on all nodes, and print what was
 revoked: the password, app passwords, sessions, tokens, 2FA, push subscriptions,
 shared folders and calendars, calendar links, forwarding, scripts that redirect
-or notify, automatic Bcc and Reply-To addresses, and scheduled mail. No mail is
-deleted. It is safe to run again.
+or notify, automatic Bcc and Reply-To addresses, the auto-reply, scheduled mail,
+unsent invitations, and mail that waits for approval. No stored mail is deleted.
+It is safe to run again.
 
 The user cannot log in until you set a new password. An LDAP account is
 suspended instead: reset its password in the directory, then lift the

@@ -51,6 +51,7 @@ func TestR3R4SiteFailureAndFailback(t *testing.T) {
 	all := append(before, "expunged", "lost", "new", "split")
 	s.wantSubjects(offSite, "INBOX", all)
 	s.failBack()
+	mentions(t, s.command(0, "job", "list"), "job resume archive-head")
 	s.wantSubjects(0, "INBOX", append(all, "last"))
 	s.wantSubjects(1, "Later", []string{"filed"})
 	for _, id := range []string{"<sent-there@example.test>", "<waiting@example.test>"} {
@@ -171,6 +172,7 @@ func (s *siteFailure) awaitRecoveryPoint() {
 }
 
 func (s *siteFailure) replicate() {
+	s.command(0, "set", "archive.send_head_to", "notary@remote.test") // a job to pause
 	s.mustReceive(0, "kept")
 	s.mustReceive(0, "expunged")
 	s.queueOutgoing("sent-there")
@@ -215,7 +217,7 @@ func (s *siteFailure) promote() {
 	s.nodes[offSite].start()
 	s.until("the replica runs", func() bool { _, ok := s.statusOf(offSite); return ok })
 	mentions(s.t, s.fails(offSite, "promote"), "Recovery point: 20", "does not respond", "add --yes")
-	mentions(s.t, s.command(offSite, "promote", "--yes"), "It is serving clients", "IN MX 10 "+s.Nodes[offSite].Name+".", "quorumail merge")
+	mentions(s.t, s.command(offSite, "promote", "--yes"), "It is serving clients", "IN MX 10 "+s.Nodes[offSite].Name+".", "quorumail merge", "job resume --all")
 	if err := s.receive(offSite, "new"); err != nil {
 		s.t.Fatalf("right after the promotion: %v", err)
 	}

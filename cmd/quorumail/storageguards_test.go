@@ -12,7 +12,7 @@ import (
 func TestStorageGuards(t *testing.T) {
 	s := newGuardSite(t)
 	for name, value := range map[string]string{"checks.attachments": "programs", "checks.virus": "quarantine", "checks.release": "recipient",
-		"mailbox.undelete_extra_bytes": "16MiB"} {
+		"mailbox.undelete_extra_bytes": "16MiB", "mailbox.max_per_account": "30"} {
 		s.set(name, value)
 	}
 	for name, test := range map[string]func(*guardSite){
@@ -22,6 +22,7 @@ func TestStorageGuards(t *testing.T) {
 		"outgoing mail is limited":                                 outgoingMailIsLimited,
 		"tiny copies are charged":                                  tinyCopiesAreCharged,
 		"a guest cannot flush undelete":                            guestCannotFlushUndelete,
+		"a guest leaves a reserve for the owner":                   guestLeavesAReserve,
 		"a successor gets neither held mail nor quarantine":        successorGetsNoWaitingMail,
 		"a successor gets no bounce of the removed account's mail": successorGetsNoBounce,
 	} {
@@ -179,5 +180,24 @@ func successorGetsNoBounce(s *guardSite) {
 	await(s.t, "the bounce", func() bool { return s.queuedFor("busy.y@far.test") == 0 })
 	if got := s.inbox(a); got != "" {
 		s.t.Errorf("the new account got %s", got)
+	}
+}
+
+func guestLeavesAReserve(s *guardSite) {
+	owner, guest := s.account("host@example.test", nil), s.account("visitor@example.test", nil)
+	s.imapText(owner, "CREATE Team", "SETACL Team "+guest.Address+" lrswk")
+	c := s.imapSession(guest)
+	for command, code := range map[string]string{`CREATE "%s/%d/a"`: "LIMIT", `CREATE "%s/b%d"`: "LIMIT", `SETMETADATA "%s" (/shared/n%d "x")`: "TOOMANY"} {
+		var err error
+		for n := 0; err == nil && n <= 100; n++ {
+			_, err = c.do(fmt.Sprintf(command, "Other Users/"+owner.Address+"/Team", n))
+		}
+		mustHave(s.t, fmt.Sprint(err), code)
+	}
+	c = s.imapSession(owner)
+	for _, command := range []string{"CREATE Own/a/b", `SETMETADATA Team (/private/comment "x")`} {
+		if _, err := c.do(command); err != nil {
+			s.t.Errorf("%s: %v", command, err)
+		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/resource"
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/store/state"
 )
 
 func webhookCommand() *cobra.Command {
@@ -33,62 +33,26 @@ For alerts about the cluster, see "quorumail alert webhook".`,
 		return &cobra.Command{Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error { return run(cmd, args[0]) }}
 	}
-	set := withWebhookFlags(named("set", "Change the URL, the filters or the backlog limit of a webhook", setWebhook))
-	set.Flags().String("url", "", "the new URL, which also gets the events in the backlog")
+	r := resourceNamed("webhook")
 	rotate := withJSON(named("rotate", "Replace the signing secret of a webhook", rotateWebhook))
 	rotate.Flags().String("overlap", "24h", "how long requests are also signed with the previous secret")
 	rotate.Flags().Bool("secret-stdin", false, "read the new secret from standard input instead of generating it")
-	c.AddCommand(set, rotate,
-		withWebhookFlags(&cobra.Command{Use: "add NAME URL", Short: "Add a webhook and print its signing secret", Args: cobra.ExactArgs(2), RunE: addWebhook}),
+	c.AddCommand(rotate,
+		withJSON(r.showDefault(r.command(r.Add, addWebhook), "max-backlog")),
+		withJSON(r.showDefault(r.command(r.Set, setWebhook), "max-backlog")),
 		withJSON(&cobra.Command{Use: "list", Short: "List the webhooks with their backlogs and last errors", Args: cobra.NoArgs, RunE: listWebhooks}),
 		withJSON(named("show", "Show the settings and counters of a webhook", showWebhook)),
 		withJSON(named("test", "Send a test event", testWebhook)),
 		named("pause", "Stop sending, and keep new events in the backlog", pauseWebhook(true, "paused")),
-		named("resume", "Resume sending, and retry failed events now", pauseWebhook(false, "resumed")),
-		withYes(named("remove", "Remove a webhook and its backlog", removeWebhook)))
+		named("resume", "Resume sending, and retry failed events now", pauseWebhook(false, "resumed")))
 	return c
 }
 
-func withWebhookFlags(c *cobra.Command) *cobra.Command {
-	f := c.Flags()
-	f.StringSlice("events", nil, "only these events: delivered, deferred, bounced, received")
-	f.StringSlice("domain", nil, "only mail that these domains send or receive")
-	f.StringSlice("account", nil, "only mail that these accounts send or receive")
-	f.String("fingerprint", "", "trust only the TLS certificate with this SHA-256 fingerprint")
-	f.Uint64("max-backlog", state.MaxWebhookBacklog, "drop new events while this many are waiting")
-	return withJSON(c)
-}
-
-// flagIfChanged returns the value of a flag, or nil if it was not given.
-func flagIfChanged[T any](cmd *cobra.Command, name string, get func(string) (T, error)) *T {
-	value, err := get(name)
-	if err != nil || !cmd.Flags().Changed(name) {
-		return nil
-	}
-	return &value
-}
-
-func webhookRequest(cmd *cobra.Command, name string, url *string) (r admin.MailWebhookRequest, err error) {
-	if url != nil && *url == "-" {
-		*url, err = readSecret(cmd, "URL")
-	}
-	f := cmd.Flags()
-	return admin.MailWebhookRequest{Name: name, URL: url,
-		Events:      flagIfChanged(cmd, "events", f.GetStringSlice),
-		Domains:     flagIfChanged(cmd, "domain", f.GetStringSlice),
-		Accounts:    flagIfChanged(cmd, "account", f.GetStringSlice),
-		Fingerprint: flagIfChanged(cmd, "fingerprint", f.GetString),
-		MaxBacklog:  flagIfChanged(cmd, "max-backlog", f.GetUint64)}, err
-}
-
-func addWebhook(cmd *cobra.Command, args []string) error {
+func addWebhook(cmd *cobra.Command, args []string, request resource.Values) error {
 	if strings.Contains(args[0], "/") { // the name goes to the audit log
 		return usageError{errors.New("give the webhook's name first, and then its URL")}
 	}
-	r, err := webhookRequest(cmd, args[0], &args[1])
-	if err != nil {
-		return err
-	}
+	r := resource.As[admin.MailWebhookRequest](request)
 	// An unset variable in a script must not subscribe to the whole site.
 	if r.Domains != nil && len(*r.Domains) == 0 || r.Accounts != nil && len(*r.Accounts) == 0 {
 		return usageError{errors.New("--domain or --account is empty; omit both to get the events of the whole site")}
@@ -96,13 +60,9 @@ func addWebhook(cmd *cobra.Command, args []string) error {
 	return query(cmd, "webhook.add", r, printWebhookSecret)
 }
 
-func setWebhook(cmd *cobra.Command, name string) error {
-	r, err := webhookRequest(cmd, name, flagIfChanged(cmd, "url", cmd.Flags().GetString))
-	if err != nil {
-		return err
-	}
-	if r == (admin.MailWebhookRequest{Name: name}) {
-		return usageError{errors.New("nothing to change: give --url, --events, --domain, --account, --fingerprint or --max-backlog")}
+func setWebhook(cmd *cobra.Command, _ []string, r resource.Values) error {
+	if len(r) == 1 {
+		return nothingToChange(cmd)
 	}
 	return queryFields(cmd, "webhook.set", r, webhookFields)
 }
@@ -138,13 +98,6 @@ func testWebhook(cmd *cobra.Command, name string) error {
 	}
 	say(cmd, "%s: the endpoint accepted the test event %s with HTTP status %d", name, res.EventID, res.Status)
 	return nil
-}
-
-func removeWebhook(cmd *cobra.Command, name string) error {
-	if err := confirm(cmd, "This removes the webhook "+name+" and the events that it has not sent yet"); err != nil {
-		return err
-	}
-	return change(cmd, "webhook.remove", admin.MailWebhookName{Name: name}, "%s: removed", name)
 }
 
 func listWebhooks(cmd *cobra.Command, _ []string) error {

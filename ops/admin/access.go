@@ -34,8 +34,8 @@ type SecondFactors struct {
 type AccessPath struct {
 	// Kind is "password", "single_sign_on", "app_password", "session", "token", "admin_token", "passkey",
 	// "authenticator_app", "recovery_codes", "push_subscription", "share", "forwarding", "script",
-	// "identity", "scheduled_mail", "imap_urls", "fetch_source", "recovery_address", "reset_links", "calendar_share"
-	// or "calendar_link".
+	// "identity", "scheduled_mail", "imap_urls", "fetch_source", "recovery_address", "reset_links", "calendar_share",
+	// "calendar_link", "auto_reply", "waiting_mail" or "waiting_invitation".
 	Kind    string   `json:"kind"`
 	Account string   `json:"account,omitempty"` // the owner's address; "" for an admin token of a node
 	ID      string   `json:"id,omitempty"`      // unique within the account and kind

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/internal/tracefilter"
+	"github.com/quorumail/quorumail/ops/internal/monitoring/tracefilter"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )

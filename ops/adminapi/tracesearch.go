@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/monitoring/tracefilter"
 	"github.com/quorumail/quorumail/ops/internal/rejections"
-	"github.com/quorumail/quorumail/ops/internal/tracefilter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 )

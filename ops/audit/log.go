@@ -26,7 +26,10 @@ const (
 const KeepFor = 400 * 24 * time.Hour
 
 // entries is the audit log. Its keys sort the newest entry first.
-var entries = record.Table[entry]{Kind: "audit", TTL: KeepFor}
+var entries = record.Declare[entry]("audit", record.OfSite, record.Ledger).Expiring(KeepFor)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{entries}
 
 // Config is what a Log needs. All of it is required.
 type Config struct {

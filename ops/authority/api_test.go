@@ -31,6 +31,7 @@ func TestAdminAPI(t *testing.T) {
 		t.Run(filepath.Base(path), func(t *testing.T) { s.play(t, path) })
 	}
 	t.Run("directories", s.playDirectory)
+	t.Run("settings", s.playSettings)
 	for _, path := range slices.Sorted(maps.Keys(s.described.Paths.Map())) {
 		t.Run(path[1:], func(t *testing.T) { s.methodIsGuarded(t, s.described.Paths.Value(path).Post) })
 	}
@@ -75,6 +76,21 @@ func (s *site) methodIsGuarded(t *testing.T, op *openapi3.Operation) {
 		}
 		// The decoder takes the last of two fields, in whatever case.
 		want(http.StatusForbidden, "own", fmt.Sprintf(`{%q:"an@own.test",%q:"dung@other.test"}`, field, strings.ToUpper(field.(string))))
+	}
+}
+
+// playSettings calls the methods of each scoped.Setting as the administrator of the domain.
+func (s *site) playSettings(t *testing.T) {
+	cases := slices.DeleteFunc(settingCases(), func(c methodCase) bool { return c.audience != "domain" })
+	for _, verb := range []string{".set", ".list", ".show", ".remove"} {
+		for _, c := range cases {
+			if !strings.HasSuffix(c.method, verb) {
+				continue
+			}
+			if status, answer := s.call(t, "own", c.method, strings.ReplaceAll(c.request, "other.test", "own.test")); status != http.StatusOK {
+				t.Errorf("%s: %d %s", c.method, status, answer)
+			}
+		}
 	}
 }
 

@@ -12,7 +12,10 @@ import (
 
 // auditorTable has one record, with an empty key, for each auditor. It is independent of the other
 // roles. Like them, it is deleted with its account, and undelete does not restore it.
-var auditorTable = record.Table[admin.Scope]{Kind: "auditor-role"}
+var auditorTable = record.Declare[admin.Scope]("auditor-role", record.OfAccount, record.Role)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{auditorTable, formerTrust, mappedTable, roleTable, helpdeskTable, tokenTable}
 
 func (a *Authority) registerAuditors(s *admin.Server) {
 	s.Describe([]admin.Method{

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
@@ -22,7 +23,9 @@ type Config struct {
 
 	// Postmaster lists the site's postmaster, whose accounts are then protected. Nil: nobody.
 	Postmaster func(*state.View) ([]state.Recipient, error)
-	// Privileges list the addresses to which other features give rights. Those are then protected.
+	// Reaches lists the ways of all features. Nil: those of the directory, Sieve, folders and calendars.
+	Reaches []*reach.Way
+	// Privileges list further addresses to protect, for programs that cannot declare a reach.Way.
 	Privileges []PrivilegeSource
 	// CheckPassword reports why an account cannot get a password. Nil: it is not checked in advance.
 	CheckPassword func(ctx context.Context, address, password string) error

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/reports"
 	"github.com/quorumail/quorumail/store"
@@ -29,7 +30,7 @@ func (a *Authority) confine(s *admin.Server) {
 	confineList(s, "dkim.show", func(r admin.DKIMRequest) string { return r.Domain }, func(k admin.DKIMKeys) string { return k.Domain })
 	for _, kind := range []string{"alias", "group"} {
 		confineList(s, kind+".list", nothing, func(a admin.Alias) string { return a.Address })
-		checkFirst[admin.Alias](a, checkTargets, kind+".add", kind+".set")
+		checkFirst[admin.Alias](a, a.checkTargets, kind+".add", kind+".set")
 	}
 	a.confineMailingLists()
 	checkFirst[admin.Empty](a, a.checkSendAs, "account.add", "account.set")
@@ -100,7 +101,7 @@ func checkTarget(v *state.View, s admin.Scope, target string) error {
 }
 
 // checkTargets, like the checks below, lets stand what an administrator of all has put there. What cannot be read has nothing that stands.
-func checkTargets(ctx context.Context, v *state.View, r admin.AliasRequest) error {
+func (a *Authority) checkTargets(ctx context.Context, v *state.View, r admin.AliasRequest) error {
 	s := admin.CallerOf(ctx).Scope
 	address, _ := smtp.ParseAddress(strings.TrimSpace(r.Address))
 	old, _ := v.Alias(address.Canonical())
@@ -109,7 +110,7 @@ func checkTargets(ctx context.Context, v *state.View, r admin.AliasRequest) erro
 			return err
 		}
 	}
-	return nil
+	return a.checkMoving(ctx, v, reach.Oversees, address.Canonical(), without(slices.Concat(r.Targets, r.Add), old.GetTargets()))
 }
 
 func (a *Authority) checkSendAs(ctx context.Context, v *state.View, r admin.AccountRequest) error {
@@ -127,7 +128,7 @@ func (a *Authority) checkSendAs(ctx context.Context, v *state.View, r admin.Acco
 		case slices.Contains(old.GetMaySendAs(), sender):
 		case !managesSender(m.scope, sender):
 			return i18n.Errorf(store.ErrDenied, "authority.send-as", "only a site administrator can allow an account to send as %.300q", sender)
-		case slices.ContainsFunc(m.exempt, func(p addressPattern) bool { return m.matches(p, name) }):
+		case m.delivers(reach.ExemptSenders, func(to string) bool { return m.matches(newAddressPattern(to), name) }):
 			return i18n.Errorf(store.ErrDenied, "authority.send-as-exempt", "a policy rule exempts mail from %.300q, so only a site administrator can allow an account to send as that address", sender)
 		}
 	}
@@ -146,7 +147,7 @@ func (a *Authority) checkRemoved(ctx context.Context, v *state.View, r admin.Und
 	}
 	trusted := func(t *storepb.RemovedTarget) bool {
 		group := strings.TrimPrefix(t.Source, "@") // with "@" it is a catch-all
-		return !m.scope.Manages(group) || m.of(group) != untrusted
+		return m.protected(group)
 	}
 	removed, err := v.RemovedAccounts()
 	for _, former := range removed {

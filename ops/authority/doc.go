@@ -4,8 +4,8 @@
 // node is gone at all, it becomes an admin.Caller, whom package admin holds against the catalogue. What the catalogue cannot say is here too:
 // which accounts a caller must not take over, and what of requests and answers is another domain's (ADR 0110).
 //
-// reachOf (trust.go) answers "whose mail or trust leads to this address?". protect.go refuses a change by which a domain administrator would gain
-// that, and narrow.go lets through the changes that only remove access.
+// follow.go follows the edges that features declare (package reach), from everything that the caller may not read. protect.go refuses a change
+// by which the caller would gain an address that they lead to, and narrow.go lets through the changes that only remove access.
 //
 // The helpdesk role may call only the methods that are marked admin.Method.Helpdesk, and cannot change
 // an account that has a role. A scope includes the alias domains of its domains (aliasdomains.go).

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
@@ -20,30 +21,30 @@ import (
 
 // formerTrust marks accounts that used to receive trusted mail, with the address that it came by.
 // The records belong to the site and are keyed by account id, so they outlast removal and undelete.
-var formerTrust = record.Strings("former-trust", 0)
+var formerTrust = record.DeclareStrings("former-trust", record.OfAccountInKey, record.Ledger)
 
 const memosPerCommand = 100
 
 func formerTrustKey(account uint64) string { return strconv.FormatUint(account, 10) }
 
-func formerlyTrusted(v *state.View, account uint64) (bool, error) {
-	row, err := formerTrust.Get(v, record.Site, formerTrustKey(account))
-	return row.Exists(), err
-}
-
 // keepProtection comes before a change that stops the mail of source from reaching targets. If source
 // is trusted, it marks the caller's accounts to which the targets lead.
 func (a *Authority) keepProtection(ctx context.Context, v *state.View, source string, targets []string) error {
 	m, err := a.trustMapOf(ctx, v)
-	if err != nil || m.allDomains || m.of(source) == untrusted || len(targets) == 0 {
+	if err != nil || m.of(source) == untrusted || m.allDomains && m.of(source) >= bySite {
 		return err
 	}
-	reached, err := reachedFrom(ctx, v, m.scope, targets)
-	if err != nil {
+	return a.markFormerTrust(ctx, v, m, source, targets)
+}
+
+func (a *Authority) markFormerTrust(ctx context.Context, v *state.View, m *trustMap, source string, targets []string) error {
+	w := &walk{trustMap: m, scan: &reach.Scan{View: v, Memory: membudget.From(ctx)}, reached: map[string]trust{}}
+	w.add(getsSiteMail, targets...)
+	if err := w.follow(); err != nil {
 		return err
 	}
 	var marks []record.Change
-	for _, address := range reached {
+	for address := range w.reached {
 		account, err := v.AccountByAddress(address)
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return err
@@ -62,7 +63,7 @@ func (a *Authority) keepProtection(ctx context.Context, v *state.View, source st
 
 // keepProtectionOfRecipients is keepProtection for a change that ends an account's forwarding or scripts.
 func (a *Authority) keepProtectionOfRecipients(ctx context.Context, v *state.View, account *storepb.Account) error {
-	recipients, err := scriptRecipients(membudget.From(ctx), v, store.AccountID(account.Id))
+	recipients, err := (&reach.Scan{View: v, Memory: membudget.From(ctx)}).ForwardedBy(a.cfg.ways(), account)
 	if err != nil {
 		return err
 	}

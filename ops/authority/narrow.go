@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -85,7 +86,10 @@ func (a *Authority) checkAliasRemoval(ctx context.Context, v *state.View, r admi
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
-	return a.checkLeaving(ctx, v, canonical(r.Address), old.GetTargets())
+	if err := a.checkLeaving(ctx, v, canonical(r.Address), old.GetTargets()); err != nil {
+		return err
+	}
+	return a.keepProtection(ctx, v, canonical(r.Address), []string{old.GetAddress()}) // a list also has owners and an archive
 }
 
 // checkRemoval keeps another address from inheriting the mail that reaches this one from outside.
@@ -98,7 +102,7 @@ func (a *Authority) checkRemoval(ctx context.Context, v *state.View, subject str
 	if err != nil || m.of(address.Canonical()) == untrusted {
 		return err
 	}
-	if slices.Contains(m.postmasters, address.Canonical()) {
+	if m.delivers(reach.Postmaster, func(to string) bool { return to == address.Canonical() }) {
 		return i18n.Errorf(store.ErrDenied, "authority.postmaster", "%s is the site's postmaster: suspend the account instead, or ask a site administrator", address)
 	}
 	// After the removal, mail is resolved as that for the next name in the order of lookups.

@@ -1,6 +1,12 @@
 package authority
 
-import "github.com/quorumail/quorumail/store/state"
+import (
+	"errors"
+	"slices"
+
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
+	"github.com/quorumail/quorumail/store/state"
+)
 
 // Privilege names accounts and groups that have rights over a domain's mail, such as its approvers.
 type Privilege struct {
@@ -11,19 +17,20 @@ type Privilege struct {
 // PrivilegeSource lists the privileges that one feature gives.
 type PrivilegeSource func(*state.View) ([]Privilege, error)
 
-func (b *trustBuilder) fromPrivileges(sources []PrivilegeSource) error {
-	for _, source := range sources {
-		privileges, err := source(b.v)
-		if err != nil {
-			return err
-		}
-		for _, p := range privileges {
-			if p.Domain == "" {
-				b.add(bySite, p.Addresses...)
-			} else if !b.scope.Manages(p.Domain) {
-				b.add(byDomain, p.Addresses...)
-			}
-		}
+// ways returns the configured ways, with Privileges as one more.
+func (c Config) ways() []*reach.Way {
+	if c.Reaches == nil {
+		c.Reaches = []*reach.Way{reach.Aliases, reach.CatchAlls, reach.SendAs, reach.Postmaster, reach.Settings, reach.ExemptSenders,
+			reach.Forwarding, reach.Scripts, reach.SiteScripts, reach.FolderShares, reach.CalendarShares, reach.RoomManagers}
 	}
-	return nil
+	return append(slices.Clip(c.Reaches), &reach.Way{Name: "privilege", All: func(s *reach.Scan) (err error) {
+		for _, source := range c.Privileges {
+			privileges, failure := source(s.View)
+			for _, p := range privileges {
+				s.Add(reach.Oversees, p.Domain, p.Addresses...)
+			}
+			err = errors.Join(err, failure)
+		}
+		return err
+	}})
 }

@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -69,6 +71,9 @@ var gains = map[string]gain{
 // endsForwarding are the methods that remove scripts, and with them possibly the path of trusted mail.
 var endsForwarding = []string{"account.secure", "sieve.remove"}
 
+// endsOversight are the methods that can remove the reach.Oversees edges of their subject.
+var endsOversight = []string{"restriction.set", "restriction.remove"}
+
 // protect keeps a caller from gaining rights by taking over an address that has them.
 func (a *Authority) protect(ctx context.Context, subject string) error {
 	return a.protectAgainst(ctx, subject, gains[admin.CallerOf(ctx).Method])
@@ -78,12 +83,21 @@ func (a *Authority) protectAgainst(ctx context.Context, subject string, g gain) 
 	caller := admin.CallerOf(ctx)
 	v := a.cfg.Store.View() // the caller was found behind the read barrier
 	defer v.Close()
+	if !caller.Site && slices.Contains(endsOversight, caller.Method) {
+		if err := a.keepProtectionOfOverseers(ctx, v, cmp.Or(canonical(subject), admin.DomainOf(subject))); err != nil {
+			return err
+		}
+	}
 	if domain, ok := strings.CutPrefix(subject, "@"); ok { // as lists name a catch-all
 		return a.protectCatchAll(ctx, v, domain)
 	}
 	address := canonical(subject)
 	if address == "" || caller.Covers(admin.Scope{Site: true}) && caller.Prove(admin.JustLoggedIn) == nil {
 		return nil // what is no address is a domain, or the method's to refuse
+	}
+	address, err := v.PrimaryAddress(address) // some methods accept an address at an alias domain
+	if err != nil {
+		return err
 	}
 	account, err := v.AccountByAddress(address)
 	if err == nil {
@@ -110,29 +124,33 @@ func (a *Authority) protectReach(ctx context.Context, v *state.View, address str
 	if g >= gainsNothing {
 		return nil
 	}
-	r, err := a.reachOf(ctx, v, address)
-	switch {
-	case err != nil:
+	m, err := a.trustMapOf(ctx, v)
+	if err != nil {
 		return err
-	case r.trust >= bySite:
+	}
+	switch level := max(m.of(address), m.rights[address]); {
+	case level >= bySite:
 		return i18n.Errorf(store.ErrDenied, "authority.used-by-site", "%s is used by a global Sieve script, a policy rule or a setting, or is the postmaster: ask a site administrator", address)
-	case r.trust == byDomain || r.sendsAs:
-		return i18n.Errorf(store.ErrDenied, "authority.foreign-rights", "%s has rights in a domain that you do not administer (a shared mailbox, a group, or send-as): ask a site administrator", address)
-	case r.formerly && g != gainsMail:
+	case level == byDomain:
+		return i18n.Errorf(store.ErrDenied, "authority.foreign-rights", "%s has rights in a domain that you do not administer, or gets the data of a protected account (for example as a group member, an approver or a list owner): ask a site administrator", address)
+	case g == gainsMail:
+		return nil
+	case m.formerly[address]:
 		return i18n.Errorf(store.ErrDenied, "authority.foreign-mail", "%s still holds mail from outside your domains: ask a site administrator", address)
 	}
-	var shares []share
-	switch g {
-	case gainsAll:
-		shares = append(r.shares, r.groupShares...)
-	case gainsLogin:
-		shares = r.groupShares // the other members would lose them too, so the caller must decide
+	names := m.withGroups(address)
+	if g == gainsLogin {
+		names = names[1:] // a group's other members would lose its shares too, so the caller must decide
 	}
-	if i := slices.IndexFunc(shares, share.grants); i >= 0 {
-		return i18n.Errorf(store.ErrDenied, "authority.foreign-share", "%s has access to a mailbox that you may not read, through a share with %s: remove that share first (quorumail share list), or ask a site administrator",
-			address, shares[i].Who)
+	shares, err := m.closedShares(v, names...)
+	switch {
+	case len(shares) == 0:
+		return cmp.Or(err, m.checkImport(v, admin.CallerOf(ctx).Method, address))
+	case shares[0].Way == reach.CalendarShares:
+		return i18n.Errorf(store.ErrDenied, "authority.foreign-calendar", "%s has access to a calendar that you may not read: ask a site administrator", address)
 	}
-	return a.protectCalendars(ctx, v, address, g)
+	return i18n.Errorf(store.ErrDenied, "authority.foreign-share", "%s has access to a mailbox that you may not read, through a share with %s: remove that share first (quorumail share list), or ask a site administrator",
+		address, shares[0].To)
 }
 
 func protectRole(v *state.View, caller admin.Caller, account *storepb.Account) error {
@@ -156,15 +174,9 @@ func (a *Authority) protectCatchAll(ctx context.Context, v *state.View, domain s
 	if admin.CallerOf(ctx).Site {
 		return nil
 	}
-	r, err := a.reachOf(ctx, v, domain)
-	if r.trust != untrusted {
+	m, err := a.trustMapOf(ctx, v)
+	if err == nil && m.of(domain) != untrusted {
 		return i18n.Errorf(store.ErrDenied, "authority.foreign-catch-all", "the catch-all of %s would receive mail for a domain that you do not administer: ask a site administrator", domain)
 	}
 	return err
-}
-
-func (a *Authority) reachNow(ctx context.Context, address string) (reach, error) {
-	v := a.cfg.Store.View()
-	defer v.Close()
-	return a.reachOf(ctx, v, address)
 }

@@ -18,11 +18,11 @@ import (
 const maxDomains = 200 // of a role or a token
 
 // roleTable has one record, with an empty key, for each account that is an administrator.
-var roleTable = record.Table[admin.Scope]{Kind: "admin-role"}
+var roleTable = record.Declare[admin.Scope]("admin-role", record.OfAccount, record.Role)
 
 // helpdeskTable is roleTable for the helpdesk role; an account is in at most one of the two. The
 // kinds differ because 0.2.0 ignores Scope.Helpdesk, and would read such a role as an administrator's.
-var helpdeskTable = record.Table[admin.Scope]{Kind: "helpdesk-role"}
+var helpdeskTable = record.Declare[admin.Scope]("helpdesk-role", record.OfAccount, record.Role)
 
 func (a *Authority) registerRoles(s *admin.Server) {
 	s.Describe([]admin.Method{

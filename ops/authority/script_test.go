@@ -23,6 +23,9 @@ import (
 //	header CALLER NAME VALUE                   the caller sends this
 //	sso PROVIDER ADDRESS                       the account logs in through the identity provider
 //	provision CALLER ADDRESS                   the caller creates the account by SCIM
+//	CALLER Type/method ARGUMENTS -> 200 …      the same as the first for JMAP; the caller's name must be its address
+//	accounts ADDRESS…                          the accounts are created
+//	marked ADDRESS…                            waits until the accounts can read marked data (reach_test.go)
 //	mail FROM TO…                              submitted, unless it is from far.test
 //	executable FROM TO…                        the same, with a program as its content
 //	rejected FROM TO…                          the same as mail, but DATA must fail
@@ -43,6 +46,10 @@ func (s *site) play(t *testing.T, path string) {
 			s.singleSignOn(t, words[1], words[2])
 		case words[0] == "provision":
 			s.provision(t, words[1], words[2])
+		case words[0] == "accounts":
+			s.addAccounts(t, words[1:])
+		case words[0] == "marked":
+			s.awaitMarker(t, words[1:])
 		case words[0] == "mail":
 			s.send(words[1], words[2:])
 		case words[0] == "executable":
@@ -80,7 +87,11 @@ func (s *site) playCall(t *testing.T, line string) error {
 func (s *site) tryCall(t *testing.T, line string) error {
 	asked, wanted, _ := strings.Cut(encoded(line), " -> ")
 	call, want := strings.SplitN(asked, " ", 3), strings.Fields(wanted)
-	status, answer := s.call(t, call[0], call[1], call[2])
+	send := s.call
+	if strings.Contains(call[1], "/") {
+		send = s.callJMAP
+	}
+	status, answer := send(t, call[0], call[1], call[2])
 	if strconv.Itoa(status) != want[0] {
 		return fmt.Errorf("%d %.600s; want %s", status, answer, want[0])
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -57,9 +58,7 @@ func (m *trustMap) outsideShares(v *state.View, who string) (list []share, err e
 		if err != nil {
 			return nil, err
 		}
-		if open, err := m.mayRead(v, owner); err != nil {
-			return nil, err
-		} else if open {
+		if !m.closed(address) {
 			continue
 		}
 		shares, err := sharesWith(v, owner, who)
@@ -69,21 +68,6 @@ func (m *trustMap) outsideShares(v *state.View, who string) (list []share, err e
 		list = append(list, shares...)
 	}
 	return list, nil
-}
-
-// mayRead reports whether the scope's administrator could get at an account's own mail anyway.
-func (m *trustMap) mayRead(v *state.View, account *storepb.Account) (bool, error) {
-	if !m.scope.Manages(account.Address) || m.of(account.Address) != untrusted {
-		return false, nil
-	}
-	if formerly, err := formerlyTrusted(v, account.Id); err != nil || formerly {
-		return false, err
-	}
-	if auditor, err := AuditorOf(v, store.AccountID(account.Id)); err != nil || auditor != nil {
-		return false, err
-	}
-	role, err := RoleOf(v, store.AccountID(account.Id))
-	return role == nil || !m.scope.Helpdesk && admin.Scope{Domains: m.scope.Domains}.Covers(*role), err
 }
 
 // revoke removes the rights that shares grant, and returns those shares. Denied rights stay.
@@ -107,14 +91,27 @@ func (a *Authority) revoke(ctx context.Context, shares []share) (removed []admin
 // revokeOutsideShares comes before a change that lets the caller log in to an account. It must come
 // first: after a crash between the two steps, the caller has gained nothing.
 func (a *Authority) revokeOutsideShares(ctx context.Context, address string) ([]admin.Share, error) {
-	r, err := a.reachNow(ctx, canonical(address))
+	v := a.cfg.Store.View()
+	defer v.Close()
+	m, err := a.trustMapOf(ctx, v)
 	if err != nil {
 		return nil, err
 	}
-	if err := a.revokeOutsideCalendars(ctx, address); err != nil {
+	folders, foldersErr := m.outsideShares(v, canonical(address))
+	edges, err := m.closedShares(v, canonical(address))
+	if err = errors.Join(foldersErr, err); err != nil {
 		return nil, err
 	}
-	return a.revoke(ctx, r.shares)
+	for _, e := range edges {
+		owner, err := v.AccountByAddress(e.From)
+		if err == nil && e.Way != reach.FolderShares { // revoke ends those, and lists them for the response
+			err = e.Way.End(reach.Editor{Store: a.cfg.Store}, ctx, owner, reach.Path{ID: e.PathID})
+		}
+		if store.IgnoreNotFound(err) != nil {
+			return nil, err
+		}
+	}
+	return a.revoke(ctx, folders)
 }
 
 func (a *Authority) confinePassword(ctx context.Context, r admin.AccountRequest, next func(admin.AccountRequest) (admin.PasswordChanged, error)) (out admin.PasswordChanged, err error) {

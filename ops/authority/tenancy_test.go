@@ -2,12 +2,17 @@ package authority_test
 
 import (
 	"cmp"
+	"encoding/json"
+	"maps"
 	"net/http"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/quorumail/quorumail/internal/resource"
+	"github.com/quorumail/quorumail/ops/node"
 )
 
 // methodCase is a line of testdata/methods.table.
@@ -24,6 +29,29 @@ func (s *site) readMethodTable() (cases []methodCase) {
 		}
 		f := strings.Fields(encoded(os.Expand(line, func(name string) string { return s.values[name] })))
 		cases = append(cases, methodCase{method: f[0], audience: f[1], reads: f[2] == "reads", tenantStatus: must(strconv.Atoi(f[3])), request: strings.Join(f[4:], " ")})
+	}
+	return append(cases, settingCases()...)
+}
+
+// settingCases derives the cases of each scoped.Setting from its example.
+func settingCases() (cases []methodCase) {
+	for _, r := range node.Resources() {
+		for _, verb := range r.Methods() {
+			c := methodCase{method: verb.Method, audience: "domain", reads: verb.Method == r.Show.Method, tenantStatus: http.StatusForbidden}
+			request := resource.Values{r.Fields[0].Name: "other.test"}
+			switch verb.Method {
+			case r.Set.Method:
+				maps.Copy(request, r.Example)
+			case r.List.Method:
+				request, c.reads, c.tenantStatus = resource.Values{}, true, http.StatusOK
+			}
+			if r.SiteOnly {
+				c.audience, c.tenantStatus = "site", http.StatusForbidden
+			}
+			if c.request = string(must(json.Marshal(request))); r.Example != nil {
+				cases = append(cases, c)
+			}
+		}
 	}
 	return cases
 }

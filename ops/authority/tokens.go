@@ -42,7 +42,7 @@ type token struct {
 	hash    string
 }
 
-var tokenTable = record.Table[token]{Kind: tokenKind}
+var tokenTable = record.Declare[token](tokenKind, record.OfSite, record.Session)
 
 func hashOf(secret string) string {
 	sum := sha256.Sum256([]byte(secret))

@@ -2,14 +2,14 @@ package authority
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/smtp"
-	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -20,62 +20,78 @@ type trust int
 
 const (
 	untrusted    trust = iota
-	byDomain           // an alias, group or catch-all of another domain leads to it
+	byDomain           // data of another domain, or of a higher administrator, reaches it
 	bySite             // a setting or a policy rule names it
 	getsSiteMail       // a site script or the site's postmaster sends it the mail of all domains
 )
 
-// reach is what the owner of an address gets from outside a scope.
-type reach struct {
-	trust       trust
-	formerly    bool    // it was trusted until a domain administrator ended that
-	sendsAs     bool    // it may send as another domain
-	shares      []share // that name the address
-	groupShares []share // that name a group which contains the address
-}
-
-// reachOf answers "whose mail or trust leads to this address?" for the caller's scope. The address
-// can be an account's, an alias's, a group's or vacant; a domain stands for its catch-all.
-func (a *Authority) reachOf(ctx context.Context, v *state.View, address string) (r reach, err error) {
-	m, err := a.trustMapOf(ctx, v)
-	if err != nil {
-		return r, err
-	}
-	r.trust = m.of(address)
-	account, err := v.AccountByAddress(address)
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return r, err
-	}
-	r.sendsAs = sendsAsOthers(m.scope, account)
-	if r.formerly, err = formerlyTrusted(v, account.GetId()); err != nil {
-		return r, err
-	}
-	if r.shares, err = m.outsideShares(v, address); err != nil {
-		return r, err
-	}
-	for _, group := range m.groupsOf(address) {
-		shares, err := m.outsideShares(v, group)
-		if err != nil {
-			return r, err
-		}
-		r.groupShares = append(r.groupShares, shares...)
-	}
-	return r, nil
-}
-
-// trustMap holds the addresses that are trusted from outside a scope. It does not change once built.
+// trustMap holds what the declared edges lead to from outside a scope. It does not change once built.
 type trustMap struct {
-	scope       admin.Scope
-	separator   string           // of plus addresses
-	levels      map[string]trust // by address; by domain for its catch-all
-	patterns    []trustedPattern
-	exempt      []addressPattern    // senders that policy rules allow
-	postmasters []string            // the site's, unless the scope has all domains
-	namedBy     map[string][]string // the aliases and groups that have an address as a target
-	allDomains  bool                // the scope has every domain of the site
+	scope      admin.Scope
+	allDomains bool   // the scope has every domain of the site
+	separator  string // of plus addresses
 
-	primaryOf    map[string]string   // by alias domain
+	ways       []*reach.Way
+	edges      map[reach.Kind][]reach.Edge // of the ways that list them all
+	leadsTo    map[string][]string         // who gets the data of an address or a domain
+	namedBy    map[string][]string         // the aliases and groups that have an address as a target
+	sharedWith map[string][]reach.Edge     // the listed edges of the kind Shares, by grantee
+
+	levels   map[string]trust // whose data an address gets; a domain stands for its catch-all
+	patterns []trustedPattern
+	rights   map[string]trust // for whom an address may act
+	outranks map[string]bool  // the scope's accounts that have a higher role
+	formerly map[string]bool  // those that were trusted until a domain administrator ended that
+
+	primaryOf    map[string]string   // by domain
 	aliasDomains map[string][]string // by primary domain
+}
+
+// origin returns the trust that an edge gives because of where it begins.
+func (m *trustMap) origin(from string) trust {
+	switch {
+	case from == reach.AllMail:
+		return getsSiteMail
+	case from == reach.Site:
+		return bySite
+	case !m.scope.Manages(m.inPrimaryDomain(from)):
+		return byDomain
+	}
+	return untrusted
+}
+
+// closed reports whether an address has data that the scope's administrator may not read.
+func (m *trustMap) closed(address string) bool {
+	return !m.scope.Manages(address) || m.of(address) != untrusted || m.outranks[address] || m.formerly[address]
+}
+
+// protected reports whether an address is closed, or has rights outside the scope.
+func (m *trustMap) protected(address string) bool {
+	return m.closed(address) || m.rights[address] != untrusted
+}
+
+// Protects reports whether an account is protected from the administrator of a scope. A feature asks
+// this before a rule of that administrator gives anybody the account's data.
+func (c Config) Protects(v *state.View, from admin.Scope, address string) (bool, error) {
+	m, err := c.buildTrustMap(v, nil, from)
+	return err != nil || m.protected(address), err
+}
+
+// delivers reports whether a way has an edge to an address that matches.
+func (m *trustMap) delivers(w *reach.Way, matches func(to string) bool) bool {
+	return slices.ContainsFunc(m.edges[reach.Delivers], func(e reach.Edge) bool { return e.Way == w && matches(e.To) })
+}
+
+// closedShares lists the shares of closed accounts with some addresses.
+func (m *trustMap) closedShares(v *state.View, addresses ...string) (shares []reach.Edge, err error) {
+	for _, address := range addresses {
+		more, err := (&reach.Scan{View: v}).To(m.ways, address, m.closed)
+		if err != nil {
+			return nil, err
+		}
+		shares = slices.Concat(more, shares, m.sharedWith[address])
+	}
+	return slices.DeleteFunc(shares, func(e reach.Edge) bool { return !m.closed(e.From) }), nil
 }
 
 type trustedPattern struct {
@@ -93,8 +109,8 @@ func (m *trustMap) of(address string) trust {
 	return level
 }
 
-// groupsOf lists the aliases and groups that lead to an address, directly or through others.
-func (m *trustMap) groupsOf(address string) []string {
+// withGroups lists an address, and then the aliases and groups that lead to it, directly or through others.
+func (m *trustMap) withGroups(address string) []string {
 	found, seen := []string{address}, map[string]bool{address: true}
 	for i := 0; i < len(found); i++ {
 		for _, group := range m.namedBy[found[i]] {
@@ -103,7 +119,7 @@ func (m *trustMap) groupsOf(address string) []string {
 			}
 		}
 	}
-	return found[1:]
+	return found
 }
 
 // lookupOrder lists the names under which mail for an address is looked up, as state.View.Resolve
@@ -133,7 +149,7 @@ func (a *Authority) trustMapOf(ctx context.Context, v *state.View) (*trustMap, e
 	if !ok {
 		cache = &trustCache{}
 	}
-	cache.once.Do(func() { cache.m, cache.err = a.buildTrustMap(ctx, v, admin.CallerOf(ctx).Scope) })
+	cache.once.Do(func() { cache.m, cache.err = a.cfg.buildTrustMap(v, membudget.From(ctx), admin.CallerOf(ctx).Scope) })
 	return cache.m, cache.err
 }
 

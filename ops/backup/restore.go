@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 
+	"github.com/quorumail/quorumail/internal/pause"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/kv"
@@ -32,6 +33,10 @@ type Target struct {
 	LookAtFormer func(*state.View) error
 	// KeepTiered leaves the bodies that were in the object store there, instead of copying them.
 	KeepTiered bool
+	// Pause are the jobs that the new cluster pauses if they have work.
+	Pause []*pause.Job
+	// LookAtNew, if set, sees the state with which the new cluster starts.
+	LookAtNew func(*state.View) error
 }
 
 // Restore verifies a backup and makes it the state and the bodies of a node that is to found a new cluster. If it is interrupted it can be
@@ -139,6 +144,9 @@ func (t Target) fill(ctx context.Context, from Reader, bodies AllBodies, to *blo
 		return err
 	}
 	if err := machine.DropMemos(t.DropMemos...); err != nil {
+		return err
+	}
+	if err := errors.Join(pause.Inherited(machine, t.Pause), lookAt(machine, t.LookAtNew)); err != nil {
 		return err
 	}
 	if err := machine.ClearNeedsAllBodies(machine.Generation()); err != nil {

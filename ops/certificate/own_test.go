@@ -68,6 +68,7 @@ func shown(t *testing.T, k *Keeper) *x509.Certificate {
 
 func TestOwnCertificateIsTakenByAppleAndKept(t *testing.T) {
 	s := newSite(t)
+	s.now = time.Now() // the CA is valid from the real time of its creation
 	first := shown(t, s.start())
 	roots := x509.NewCertPool()
 	roots.AddCert(s.ca.Cert)

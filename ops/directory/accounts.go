@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/web/access"
+	"github.com/quorumail/quorumail/protocol/web/oidc"
 	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
@@ -188,6 +189,9 @@ func (d *Directory) RemoveAccount(ctx context.Context, address string) error {
 	a, err := d.find(ctx, address)
 	if err != nil {
 		return err
+	}
+	if err := oidc.LeaveAddress(ctx, d.cfg.Store, store.AccountID(a.GetId()), d.cfg.Now()); err != nil {
+		return fmt.Errorf("remove account %s: %w", a.GetAddress(), err)
 	}
 	if err := d.endAccess(ctx, a, true); err != nil {
 		return fmt.Errorf("remove account %s: %w", a.GetAddress(), err)

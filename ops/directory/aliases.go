@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/calstore"
+	"github.com/quorumail/quorumail/store/scope"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -98,6 +99,11 @@ func (d *Directory) putAlias(ctx context.Context, record *storepb.Alias, spec Al
 	} else if record.Targets, err = d.targets(ctx, record.GetAddress(), spec.Targets); err != nil {
 		return err
 	}
+	if create && spec.Group { // not earlier: a refused request must leave the records of an LDAP group that may return
+		if err := d.cfg.Tables.Forget(ctx, d.cfg.Store, scope.Group(record.Address)); err != nil {
+			return err
+		}
+	}
 	_, err = d.propose(ctx, "save "+aliasKind(spec.Group)+" "+record.GetAddress(), func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutAlias{PutAlias: &storepb.PutAlias{Alias: record, Create: create}}
 	})
@@ -175,6 +181,9 @@ func (d *Directory) RemoveAlias(ctx context.Context, address string, group bool)
 	_, err = d.propose(ctx, "remove "+aliasKind(group)+" "+a.GetAddress(), func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_RemoveAlias{RemoveAlias: &storepb.RemoveAlias{Address: a.GetAddress()}}
 	})
+	if err == nil && group {
+		d.forget(ctx, scope.Group(a.Address))
+	}
 	return err
 }
 

@@ -28,6 +28,8 @@ type Store interface {
 // Config says how a Directory works. Fields without a default are required.
 type Config struct {
 	Store Store
+	// Tables are those whose records end with their domain or group. Nil: none.
+	Tables record.Tables
 
 	// Tokens checks OAuth access tokens. Nil: mail clients cannot use them.
 	Tokens TokenVerifier

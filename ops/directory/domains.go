@@ -1,17 +1,18 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/directory/brand"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/web/oidc"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/calstore"
+	"github.com/quorumail/quorumail/store/scope"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -68,7 +69,7 @@ func (d *Directory) putDomain(ctx context.Context, name string, c DomainChange, 
 		return nil
 	})
 	if err == nil && create {
-		err = calstore.RevokeAll(ctx, d.cfg.Store, calstore.Grantee{Domain: name})
+		err = cmp.Or(d.cfg.Tables.Forget(ctx, d.cfg.Store, scope.Domain(name)), calstore.RevokeAll(ctx, d.cfg.Store, calstore.Grantee{Domain: name}))
 	}
 	if err != nil {
 		return err
@@ -178,13 +179,17 @@ func (d *Directory) RemoveDomain(ctx context.Context, name string) error {
 	_, err = d.propose(ctx, "remove domain "+name, func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_RemoveDomain{RemoveDomain: &storepb.RemoveDomain{Name: name}}
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		d.forget(ctx, scope.Domain(name))
 	}
-	if err := brand.Forget(ctx, d.cfg.Store, name); err != nil { // a new domain of that name ignores it anyway
-		d.cfg.Logger.Warn("failed to delete the logo of a removed domain", "domain", name, "err", err)
+	return err
+}
+
+// forget deletes the records of a removed domain or group. The removal has succeeded even if that fails.
+func (d *Directory) forget(ctx context.Context, owner scope.Scope) {
+	if err := d.cfg.Tables.Forget(ctx, d.cfg.Store, owner); err != nil {
+		d.cfg.Logger.Warn("failed to delete the settings of a removed domain or group; a new one with its name will not inherit them", "owner", owner, "err", err)
 	}
-	return nil
 }
 
 // AliasDomains maps each alias domain to its primary domain.

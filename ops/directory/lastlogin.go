@@ -23,7 +23,10 @@ const (
 
 // lastLogins has a record for each protocol that an account has used. With a single record, two
 // clients that take turns would either cause a write each time, or hide each other.
-var lastLogins = record.Table[time.Time]{Kind: "last-login"}
+var lastLogins = record.Declare[time.Time]("last-login", record.OfAccount, record.Ledger)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{lastLogins, notMoved, unlocks}
 
 // Login says when and how an account logged in. The zero value means that no login is recorded.
 type Login struct {

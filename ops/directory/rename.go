@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/web/oidc"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -29,6 +31,9 @@ func (d *Directory) RenameAccount(ctx context.Context, address, newAddress strin
 			if err := d.free(ctx, to.Canonical()); err != nil {
 				return err
 			}
+		}
+		if err := oidc.LeaveAddress(ctx, d.cfg.Store, store.AccountID(a.Id), d.cfg.Now()); err != nil {
+			return err
 		}
 		a.Address = to.Canonical()
 		_, err = d.propose(ctx, "rename account "+address, func(cmd *storepb.Command) {

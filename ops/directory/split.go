@@ -17,7 +17,7 @@ import (
 )
 
 // notMoved marks the accounts whose mail split delivery still passes to the old server.
-var notMoved = record.Strings(state.MemoNotMoved, 0)
+var notMoved = record.DeclareStrings(state.MemoNotMoved, record.OfAccount, record.Ledger)
 
 // marksPerCommand keeps a command for a large domain below the limit on changes.
 const marksPerCommand = state.MaxMemoChanges / 4

@@ -12,7 +12,7 @@ import (
 // unlocks holds when an administrator last unlocked an account. Failed logins are counted in each
 // node's memory under hashed keys, so a node applies the record when a client tries again. After a
 // day, the failures from before have faded anyway.
-var unlocks = record.Table[time.Time]{Kind: "login-unlock", TTL: 24 * time.Hour}
+var unlocks = record.Declare[time.Time]("login-unlock", record.OfAccount, record.Transient).Expiring(24 * time.Hour)
 
 // Unlock clears an account's failed logins on all nodes, for all IP addresses. store.ErrNotFound.
 func (d *Directory) Unlock(ctx context.Context, address string) error {

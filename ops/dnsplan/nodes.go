@@ -16,7 +16,7 @@ import (
 )
 
 // nodeRecords holds a [Node] as JSON under the ID of each current or former member.
-var nodeRecords = storerecord.Strings("dns-node", 0)
+var nodeRecords = storerecord.DeclareStrings("dns-node", storerecord.OfSite, storerecord.Transient)
 
 // announcedNode returns what a member has published about itself; ok is false if it has published
 // nothing readable.

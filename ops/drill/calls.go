@@ -2,13 +2,13 @@ package drill
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/textproto"
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/ops/internal/peercall"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -36,45 +36,20 @@ type Handler = func(ctx context.Context, from cluster.ServerID, req []byte) ([]b
 
 // Serve registers the calls between nodes with handle.
 func (s *Service) Serve(handle func(method string, h Handler)) {
-	handle(methodRunning, answer(s.running))
-	handle(methodPrepare, answer(s.prepare))
-	handle(methodKill, answer(s.kill))
-	handle(methodState, answer(s.state))
-	handle(methodSend, answer(s.send))
-	handle(methodRead, answer(s.read))
-	handle(methodSample, answer(s.sample))
-}
-
-func answer[Res any](f func(context.Context, request) (Res, error)) Handler {
-	return func(ctx context.Context, _ cluster.ServerID, raw []byte) ([]byte, error) {
-		var req request
-		if err := json.Unmarshal(raw, &req); err != nil {
-			return nil, err
-		}
-		res, err := f(ctx, req)
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(res)
-	}
+	handle(methodRunning, peercall.Serve(s.running))
+	handle(methodPrepare, peercall.Serve(s.prepare))
+	handle(methodKill, peercall.Serve(s.kill))
+	handle(methodState, peercall.Serve(s.state))
+	handle(methodSend, peercall.Serve(s.send))
+	handle(methodRead, peercall.Serve(s.read))
+	handle(methodSample, peercall.Serve(s.sample))
 }
 
 // ask calls a node, which may be this one, and waits askTimeout at most.
 func ask[Res any](ctx context.Context, s *Service, to cluster.ServerID, method string, req request) (Res, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	return call[Res](ctx, s, to, method, req)
-}
-
-func call[Res any](ctx context.Context, s *Service, to cluster.ServerID, method string, req request) (res Res, err error) {
-	raw, err := json.Marshal(req)
-	if err == nil {
-		raw, err = s.cfg.Call(ctx, to, method, raw)
-	}
-	if err == nil {
-		err = json.Unmarshal(raw, &res)
-	}
-	return res, err
+	return peercall.Ask[Res](ctx, s.cfg.Call, to, method, req)
 }
 
 // running confirms that this node is coordinating the drill.

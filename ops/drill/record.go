@@ -15,7 +15,10 @@ import (
 )
 
 // histories holds a single record, under the empty key.
-var histories = record.Table[history]{Kind: "drill"}
+var histories = record.Declare[history]("drill", record.OfSite, record.Ledger)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{histories}
 
 // history is the replicated state of the drills.
 type history struct {

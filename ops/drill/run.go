@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/ops/internal/peercall"
 )
 
 const (
@@ -295,7 +296,7 @@ var errFetching = errors.New("the node lacks some bodies")
 func (r *run) restoreSample(ctx context.Context, nodes []member) error {
 	var reason health.Text
 	for _, n := range nodes {
-		res, err := call[sampled](ctx, r.service, n.ID, methodSample, request{Drill: r.id})
+		res, err := peercall.Ask[sampled](ctx, r.service.cfg.Call, n.ID, methodSample, request{Drill: r.id})
 		if err != nil {
 			reason = reasonOf(err)
 			continue

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/ops/internal/peercall"
 )
 
 const (
@@ -74,7 +75,7 @@ func (ss *senders) deliver(ctx context.Context, p probe, home int) delivery {
 	defer cancel()
 	d := delivery{probe: p, began: time.Now(), node: home}
 	for {
-		rejection, err := call[string](ctx, ss.service, ss.nodes[d.node].ID, methodSend, request{Drill: ss.drill, Probe: p})
+		rejection, err := peercall.Ask[string](ctx, ss.service.cfg.Call, ss.nodes[d.node].ID, methodSend, request{Drill: ss.drill, Probe: p})
 		if d.ended, d.err = time.Now(), err; rejection != "" {
 			d.err = errors.New(rejection)
 		}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/quorumail/quorumail/ops/internal/deception"
+	"github.com/quorumail/quorumail/ops/internal/phishing/deception"
 	"github.com/quorumail/quorumail/protocol/dkim"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"

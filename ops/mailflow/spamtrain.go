@@ -41,6 +41,9 @@ const retryTrainingAfter = 10 * time.Second
 func (t *trainer) train(ctx context.Context) {
 	failures := map[string]trainingFailure{}
 	for name, learner := range t.learners() {
+		if SpamTraining.CheckLocal(t.cfg.Replica) != nil {
+			break
+		}
 		if f := t.failures[name]; time.Since(f.at) < retryTrainingAfter {
 			failures[name] = f
 		} else if err := t.site.Teach(ctx, name, learner); err != nil {

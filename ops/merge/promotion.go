@@ -11,12 +11,15 @@ import (
 )
 
 var (
-	promotions = record.Table[Promotion]{Kind: "promotion"}
-	bodiesHad  = record.Table[bool]{Kind: "promotion-body"}
-	merged     = record.Strings("merged", 0)
+	promotions = record.Declare[Promotion]("promotion", record.OfSite, record.Ledger)
+	bodiesHad  = record.Declare[bool]("promotion-body", record.OfSite, record.Ledger)
+	merged     = record.DeclareStrings("merged", record.OfAccount, record.Ledger)
 
-	queuedRecipients = record.Table[queuedRecipient]{Kind: "merged-recipient"}
+	queuedRecipients = record.Declare[queuedRecipient]("merged-recipient", record.OfSite, record.Ledger)
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{promotions, bodiesHad, merged, queuedRecipients}
 
 // Committed are the highest ids in a state that has applied only committed entries. Up to them, an
 // id means the same thing at both sites. The rest of the replica's log may have been overwritten at

@@ -26,7 +26,10 @@ const (
 
 // keyRecords holds each host's shownKeys as JSON under its ID. A record expires, so that a node that
 // stays down or is downgraded has no TLSA record.
-var keyRecords = storerecord.Strings("dns-keys", keysLast)
+var keyRecords = storerecord.DeclareStrings("dns-keys", storerecord.OfSite, storerecord.Transient).Expiring(keysLast)
+
+// Tables lists the tables of this package.
+var Tables = storerecord.Tables{keyRecords, zoneRecords, shelfRecords}
 
 // shownKeys are the keys that a host shows to other mail servers, or is about to.
 type shownKeys struct {

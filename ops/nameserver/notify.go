@@ -60,7 +60,7 @@ func (s *Service) notify(ctx context.Context) {
 // due are the secondaries that have to be told now.
 func (s *Service) due(zones zone.Set) (out []secondary) {
 	sh := s.loaded.Load()
-	if sh == nil {
+	if sh == nil || len(sh.Zones) > 0 && Job.CheckLocal(s.cfg.Store) != nil {
 		return nil
 	}
 	s.mu.Lock()

@@ -18,10 +18,10 @@ import (
 
 var (
 	// zoneRecords holds each zone as JSON under its origin. readShelf decodes only those that changed.
-	zoneRecords = storerecord.Strings("dns-zone", 0)
+	zoneRecords = storerecord.DeclareStrings("dns-zone", storerecord.OfSite, storerecord.Ledger)
 	// shelfRecords holds one empty record that is written together with any zone, so its revision
 	// tells whether a zone has changed.
-	shelfRecords = storerecord.Strings("dns-zones", 0)
+	shelfRecords = storerecord.DeclareStrings("dns-zones", storerecord.OfSite, storerecord.Transient)
 )
 
 func touchShelf() storerecord.Change { return shelfRecords.Put(storerecord.Site, "", "") }

@@ -9,7 +9,7 @@ import (
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapsource"
 	"github.com/quorumail/quorumail/ops/directory/lists"
-	"github.com/quorumail/quorumail/ops/internal/signature"
+	"github.com/quorumail/quorumail/ops/internal/policies/signature"
 	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -20,7 +20,7 @@ import (
 
 // openDirectory creates the directory and the parts that guard access to its accounts.
 func (n *node) openDirectory() (err error) {
-	n.sources, err = ldapsource.New(ldapsource.Config{Store: n.replica, Sealer: &n.keys.Sealer, Leads: n.roster.IsLeader, Now: time.Now, Logger: n.log,
+	n.sources, err = ldapsource.New(ldapsource.Config{Store: n.replica, Tables: tables(), Sealer: &n.keys.Sealer, Leads: n.roster.IsLeader, Now: time.Now, Logger: n.log,
 		RememberLogins: func() time.Duration { return config.AuthRememberLogins.From(n.directory.Lookup) }})
 	if err != nil {
 		return err
@@ -28,7 +28,7 @@ func (n *node) openDirectory() (err error) {
 	n.accessPaths = &accesspath.List{} // filled in below
 	n.restrictions = n.newRestrictions()
 	n.sso = n.newSingleSignOn()
-	n.directory, err = directory.New(directory.Config{Node: n.cfg.Name, Store: n.replica, Administrators: authority.Administrators,
+	n.directory, err = directory.New(directory.Config{Node: n.cfg.Name, Store: n.replica, Tables: tables(), Administrators: authority.Administrators,
 		EndAccess: n.onAccountChange, Sources: n.sources, Tokens: n.sso.Logins, SaltKey: n.keys.SaltKey, Seal: n.keys.Sealer.Seal,
 		CheckLogin:       n.restrictions.CheckLogin,
 		RefusedElsewhere: n.roster.RefusedLogins, Metrics: n.meters.Directory, Logger: n.log,
@@ -49,7 +49,7 @@ func (n *node) openDirectory() (err error) {
 		IdleTime: n.sessionIdleTime, Now: n.roster.Now, Passwords: n.directory.LoginPasswords(), Recovery: n.passwordRecovery(), SingleSignOn: n.sso.Logins,
 		CheckLogin: n.restrictions.CheckLogin,
 		Tell:       n.onAccessEvent})
-	*n.accessPaths = accesspath.List{Store: n.replica, Directory: n.directory, Access: n.access, Scripts: n.scripts, Logger: n.log}
+	*n.accessPaths = accesspath.List{Store: n.replica, Directory: n.directory, Access: n.access, Scripts: n.scripts, Reaches: reaches(), Logger: n.log}
 	return nil
 }
 

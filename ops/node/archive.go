@@ -6,8 +6,8 @@ import (
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/internal/archiveadmin"
-	"github.com/quorumail/quorumail/ops/internal/mailsearch"
+	"github.com/quorumail/quorumail/ops/internal/records/archiveadmin"
+	"github.com/quorumail/quorumail/ops/internal/records/mailsearch"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/queue/letter"
 )
@@ -18,14 +18,6 @@ func (n *node) archiveAdmin() *archiveadmin.Service {
 		Send:     func(ctx context.Context, l letter.Letter) error { return n.mailflow.Letters().Send(ctx, l) },
 		Audit:    func(ctx context.Context, c admin.Call, do func() error) error { return n.admin.Audit(ctx, c, do) },
 		SpoolDir: identity.Bodies(n.cfg.DataDir), Metrics: n.meters.Archive, Now: n.roster.Now, Logger: n.log}
-}
-
-func (n *node) runArchiveJobs(ctx context.Context) error {
-	n.secretsKey.Await(ctx)
-	task.OnLeader(ctx, archiveadmin.JobInterval, n.roster.IsLeader, n.archiveAdmin().RunJobs, func(err error) {
-		n.log.Warn("failed to sign the archive's head or to expire its old entries", "pkg", "node", "err", err)
-	})
-	return nil
 }
 
 func (n *node) runArchiveMetrics(ctx context.Context) error {

@@ -4,8 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/quorumail/quorumail/internal/task"
-	"github.com/quorumail/quorumail/ops/internal/calendaradmin"
+	"github.com/quorumail/quorumail/ops/internal/calendars/calendaradmin"
 	"github.com/quorumail/quorumail/protocol/web/oidc"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -26,11 +25,4 @@ func (n *node) onAccountChange(ctx context.Context, a *storepb.Account, removing
 		return err
 	}
 	return n.calendarAdmin().NoteBookings(ctx, a)
-}
-
-func (n *node) runCalendarCleanUp(ctx context.Context) error {
-	task.OnLeader(ctx, calendaradmin.CleanUpInterval, n.roster.IsLeader, n.calendarAdmin().CleanUp, func(err error) {
-		n.log.Warn("failed to clean up the calendar shares and bookings of removed accounts", "pkg", "node", "err", err)
-	})
-	return nil
 }

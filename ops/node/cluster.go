@@ -159,7 +159,7 @@ func (n *node) openMaintenance() {
 		WaitAuthority: n.keys.WaitAuthority, SecretsKey: n.keys.Sealer.FileContent, InviteFrontEnd: n.gateway.Invite,
 		VotersDown: n.roster.VotersDown, Limiter: n.joinLimiter, Now: n.roster.Now, Logger: n.log}
 	n.maintenance = maintenance.New(maintenance.Config{Self: string(n.id.ID), Store: n.replica, Cluster: n.cluster, Membership: n.manager,
-		Gossip: n.talker.Member, InviteAs: n.joins.InviteWithHash, RequireAgreement: n.comparer.RequireAgreement, Logger: n.log})
+		Gossip: n.talker.Member, InviteAs: n.joins.InviteWithHash, RequireAgreement: n.comparer.RequireAgreement, Upgraded: n.orphans().Sweep, Logger: n.log})
 	n.joins.Maintenance = n.maintenance
 	n.duty = &maintenance.Duty{Service: n.maintenance, Program: n.version, Ready: n.ready.Check, Quorum: n.ready.ServesReaders,
 		Role: n.role, Copying: n.copyingFirst,

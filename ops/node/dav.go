@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/quorumail/quorumail/ops/internal/colleagues"
+	"github.com/quorumail/quorumail/ops/internal/people/colleagues"
 	"github.com/quorumail/quorumail/protocol/dav/davd"
 	"github.com/quorumail/quorumail/protocol/web/access"
 )

@@ -4,14 +4,14 @@
 //
 // # Parts
 //
-// Type node lists the parts in the order of their creation. The listeners are in listeners.go, the
-// admin methods in admin.go, and the background jobs in node.go. A node with the role "frontend" has
+// Type node lists the parts in the order of their creation. The listeners are in listeners.go, and
+// each feature's admin methods and jobs are in features.go. A node with the role "frontend" has
 // none of these parts and a different data directory: see frontend.go and package frontend.
 //
 // # Roles
 //
 // A witness or a replica creates the same parts as a store node, but has no listeners for clients
-// and starts only some of the jobs (startJobs). If the replicated state gives a node another role,
+// and starts only some of the jobs (jobs.go). If the replicated state gives a node another role,
 // the node stops in order and restarts itself (role.go, ADR 0139).
 //
 // # Data flow

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"net/netip"
 
 	"github.com/quorumail/quorumail/ops/config"
@@ -15,10 +14,4 @@ func (n *node) openFetching() {
 		Dialer: n.publicDialer(func() []netip.AddrPort { return config.FetchPrivateServers.From(lookup) }),
 		Scan:   n.mailflow.Sorter.Scan, Rules: n.mailflow.Sorter, Confirmed: n.access.Confirmed,
 		Hostname: n.cfg.Hostname, SpoolDir: identity.Bodies(n.cfg.DataDir), IsLeader: n.roster.IsLeader, Now: n.roster.Now, Logger: n.log})
-}
-
-// runFetching waits for the key that decrypts the passwords of the external accounts.
-func (n *node) runFetching(ctx context.Context) error {
-	n.secretsKey.Await(ctx)
-	return n.fetching.Run(ctx)
 }

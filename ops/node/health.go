@@ -15,6 +15,7 @@ import (
 	"github.com/quorumail/quorumail/ops/health/survey"
 	"github.com/quorumail/quorumail/ops/health/weekly"
 	"github.com/quorumail/quorumail/ops/metrics"
+	"github.com/quorumail/quorumail/ops/node/internal/outside"
 	"github.com/quorumail/quorumail/ops/node/internal/status"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
@@ -73,6 +74,7 @@ func (n *node) findings() []health.Finding {
 		return found
 	}
 	return slices.Concat(
+		outside.Service{Store: n.replica}.Findings(),
 		n.site.CertificateFindings(),
 		found,
 		n.mailflow.FilterFindings(),

@@ -9,9 +9,9 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/health/survey"
+	"github.com/quorumail/quorumail/ops/internal/monitoring/statistics"
 	"github.com/quorumail/quorumail/ops/internal/peercall"
 	"github.com/quorumail/quorumail/ops/internal/rejections"
-	"github.com/quorumail/quorumail/ops/internal/statistics"
 )
 
 // This file wires the history that each node keeps outside the Raft log.

@@ -54,6 +54,7 @@ type platform struct {
 	network transport.Network // between the nodes
 	exit    func(error)       // ends the process
 	tune    func(config any)  // changes a part's configuration, given a pointer to it
+	opened  func(*node)       // receives the node when all its parts exist
 }
 
 // tuned returns a part's configuration as the platform wants it. The simulator sets tiny limits.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/config"
-	"github.com/quorumail/quorumail/ops/internal/colleagues"
-	"github.com/quorumail/quorumail/ops/internal/imip"
+	"github.com/quorumail/quorumail/ops/internal/calendars/imip"
+	"github.com/quorumail/quorumail/ops/internal/people/colleagues"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/queue/dsn"

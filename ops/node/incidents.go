@@ -5,11 +5,10 @@ import (
 	"io"
 	"time"
 
-	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
-	"github.com/quorumail/quorumail/ops/internal/recall"
-	"github.com/quorumail/quorumail/ops/internal/rollback"
+	"github.com/quorumail/quorumail/ops/internal/records/recall"
+	"github.com/quorumail/quorumail/ops/internal/records/rollback"
 	"github.com/quorumail/quorumail/ops/undelete"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/store"
@@ -29,11 +28,4 @@ func (n *node) registerRestoring(s *admin.Server) {
 	deleted.Register(s)
 	n.recall.Register(s)
 	rollback.New(rollback.Config{Store: n.replica, Scripts: n.scripts, Undelete: deleted, Now: time.Now}).Register(s)
-}
-
-func (n *node) runRecallExpiry(ctx context.Context) error {
-	task.OnLeader(ctx, recall.ExpireInterval, n.roster.IsLeader, n.recall.Expire, func(err error) {
-		n.log.Warn("failed to delete expired recalled messages", "pkg", "node", "err", err)
-	})
-	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/adminapi"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/mailflow"
 	"github.com/quorumail/quorumail/ops/node/identity"
@@ -83,4 +85,13 @@ func smtpCounts(listener string, most int, lookup config.Lookup) smtpd.Counts {
 	return smtpd.Counts{Connections: min(connections, most), ConnectionsPerAddress: of(config.SMTPMaxConnectionsPerAddress), ConnectionsPerUser: of(config.SMTPMaxConnectionsPerUser),
 		MessageBytes: config.SMTPMaxMessageBytes.From(lookup), Recipients: of(config.SMTPMaxRecipients), Commands: of(config.SMTPMaxCommands),
 		Errors: of(config.SMTPMaxErrors), Unrecognised: of(config.SMTPMaxUnrecognised), FailedLogins: of(config.SMTPMaxFailedLogins)}
+}
+
+func (n *node) registerMailFlow(s *admin.Server) {
+	api := adminapi.New(adminapi.Config{Store: n.replica, Self: string(n.id.ID), Secrets: &n.keys.Sealer, Reporter: n.mailflow.Reporter, Logger: n.log,
+		Rejections: n.gatherRejections, OpenBody: n.replica.OpenBody})
+	api.Register(s)
+	api.RegisterSpam(s, n.mailflow.SpamSite, n.directory.Lookup)
+	api.RegisterSieve(s, n.scripts, n.mailflow.Sorter)
+	n.mailflow.Register(s)
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorumail/quorumail/ops/authority"
 	"github.com/quorumail/quorumail/ops/config"
-	"github.com/quorumail/quorumail/ops/internal/colleagues"
-	"github.com/quorumail/quorumail/ops/internal/mailcheck"
+	"github.com/quorumail/quorumail/ops/internal/people/colleagues"
+	"github.com/quorumail/quorumail/ops/internal/phishing/mailcheck"
 )
 
 func (n *node) mailCheck(book *colleagues.Book) *mailcheck.Service {

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/internal/listadmin"
+	"github.com/quorumail/quorumail/ops/internal/policies/listadmin"
 	"github.com/quorumail/quorumail/queue/lists"
 	"github.com/quorumail/quorumail/store/state"
 )

@@ -25,13 +25,13 @@ import (
 	"github.com/quorumail/quorumail/ops/health/alert"
 	"github.com/quorumail/quorumail/ops/health/survey"
 	"github.com/quorumail/quorumail/ops/health/weekly"
-	"github.com/quorumail/quorumail/ops/internal/oidcadmin"
-	"github.com/quorumail/quorumail/ops/internal/recall"
+	"github.com/quorumail/quorumail/ops/internal/monitoring/statistics"
+	"github.com/quorumail/quorumail/ops/internal/people/oidcadmin"
+	"github.com/quorumail/quorumail/ops/internal/people/scim"
+	"github.com/quorumail/quorumail/ops/internal/policies/restriction"
+	"github.com/quorumail/quorumail/ops/internal/policies/signature"
+	"github.com/quorumail/quorumail/ops/internal/records/recall"
 	"github.com/quorumail/quorumail/ops/internal/rejections"
-	"github.com/quorumail/quorumail/ops/internal/restriction"
-	"github.com/quorumail/quorumail/ops/internal/scim"
-	"github.com/quorumail/quorumail/ops/internal/signature"
-	"github.com/quorumail/quorumail/ops/internal/statistics"
 	"github.com/quorumail/quorumail/ops/mailflow"
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/membership/join"
@@ -180,8 +180,13 @@ type node struct {
 
 // Serve starts the parts of a node in order, runs until ctx ends, and stops them in reverse order.
 // If the node's role changes, Serve replaces the process with a new one.
-func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
+func Serve(ctx context.Context, cfg *config.Config, o Options) error {
+	return serveOn(ctx, platform{}, cfg, o)
+}
+
+func serveOn(ctx context.Context, p platform, cfg *config.Config, o Options) (err error) {
 	h := newHost(cfg, o.Version)
+	h.platform = p
 	slog.SetDefault(h.log)
 	start := o.start(cfg, h.log)
 	if err := start.CheckRole(); err != nil {
@@ -286,10 +291,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	n.openMigrations()
 	n.openDrills()
 	n.openHealth()
-	n.startJobs(background, &parts)
-	parts.Start(background, "sendmail pickup", n.runPickup)
-	parts.Start(background, "node certificates", n.keys.Trust.Run)
-	parts.Start(background, "secrets key", n.secretsKey.Run)
+	n.startJobs(background, &parts, onAllNodes, onMailHolders, onStoreNodes)
 	if err := n.openAdmin(); err != nil {
 		return err
 	}
@@ -305,7 +307,10 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 		if err := n.certificate.Open(ctx); err != nil {
 			return err
 		}
-		n.startPublicParts(background, &parts)
+		n.startJobs(background, &parts, onServingNodes)
+	}
+	if n.platform.opened != nil {
+		n.platform.opened(n)
 	}
 	clients := n.newClients()
 	parts.Start(background, "restricted sessions", n.watchSessions(clients))
@@ -319,64 +324,6 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	n.mailflow.FlushReports(ctx)
 	n.flushWeekly(ctx)
 	return stopped(ctx)
-}
-
-// startJobs starts the background jobs of the node's role. While a witness is the leader, no node
-// runs the leader's jobs. That ends as soon as a store node has caught up and could run them.
-func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
-	// Every role sends alerts: if all store nodes fail, no other node is left to report it.
-	parts.Start(ctx, "alerts", n.alerter.Run)
-	parts.Start(ctx, "DNS checks", n.surveyor.Run)
-	if n.role != store.RoleWitness {
-		parts.Start(ctx, "backups", n.backups.Run)
-		parts.Start(ctx, "object store", n.tier.Run)
-	}
-	if n.role != store.RoleStore {
-		return
-	}
-	parts.Start(ctx, "resolver", n.office.Run)
-	parts.Start(ctx, "zones", n.zones.Run)
-	parts.Start(ctx, "migrations", n.runMigrations)
-	parts.Start(ctx, "fetching", n.runFetching)
-	parts.Start(ctx, "webhooks", n.runWebhooks)
-	parts.Start(ctx, "calendar cleanup", n.runCalendarCleanUp)
-	parts.Start(ctx, "single sign-on", n.runSingleSignOn)
-	parts.Start(ctx, "archive", n.runArchiveJobs)
-	parts.Start(ctx, "archive metrics", n.runArchiveMetrics)
-	parts.Start(ctx, "recall expiry", n.runRecallExpiry)
-	parts.Start(ctx, "two-factor requirements", n.runTwoFactor)
-	parts.Start(ctx, "drills", n.runDrills)
-	parts.Start(ctx, "retention", n.runRetention)
-	parts.Start(ctx, "weekly report", n.weekly.Run)
-	parts.Start(ctx, "statistics", n.runStatistics)
-	parts.Start(ctx, "SMTP rejections", n.rejections.Run)
-	parts.Start(ctx, "queue", func(ctx context.Context) error {
-		n.secretsKey.Await(ctx)
-		return n.mailflow.RunQueue(ctx)
-	})
-	parts.Start(ctx, "submissions", n.submissions.Run)
-	parts.Start(ctx, "calendar mail", n.runCalendarMail)
-	parts.Start(ctx, "snooze", n.runSnooze)
-	parts.Start(ctx, "spam filter", n.mailflow.RunSpamFilter)
-	parts.Start(ctx, "last logins", n.directory.RecordLogins)
-	parts.Start(ctx, "imported passwords", n.lists.Run)
-	parts.Start(ctx, "password reset links", n.access.SendResetLinks)
-	parts.Start(ctx, "LDAP directories", n.sources.Run)
-	parts.Start(ctx, "reports", n.mailflow.Reporter.Run)
-	parts.Start(ctx, "MTA-STS policies", n.mailflow.RunPolicyRefresh)
-	parts.Start(ctx, "scanners", n.mailflow.RunScannerProbes)
-	parts.Start(ctx, "approvals", n.mailflow.Approvals.Run)
-	parts.Start(ctx, "quarantine", n.mailflow.Quarantine().Run)
-	parts.Start(ctx, "push", func(ctx context.Context) error { return n.pusher.Run(ctx, n.jmap) })
-}
-
-// startPublicParts starts the parts that present a store node to clients. They need the
-// certificate.
-func (n *node) startPublicParts(ctx context.Context, parts *serving.Group) {
-	parts.Start(ctx, "certificate", n.certificate.Run)
-	parts.Start(ctx, "front ends", func(ctx context.Context) error { return n.gateway.Run(ctx, n.port.Load()) })
-	parts.Start(ctx, "ACME", n.renewal.Run)
-	parts.Start(ctx, "hostname announcement", n.announceName)
 }
 
 // enterCluster makes this node a member of the cluster on its first start.

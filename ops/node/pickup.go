@@ -15,7 +15,7 @@ import (
 	"github.com/quorumail/quorumail/ops/frontend"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/ops/health"
-	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 	"github.com/quorumail/quorumail/ops/node/internal/pickup"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"

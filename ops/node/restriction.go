@@ -4,13 +4,14 @@ import (
 	"context"
 	"net/netip"
 
+	"github.com/quorumail/quorumail/ops/authority"
 	"github.com/quorumail/quorumail/ops/config"
-	"github.com/quorumail/quorumail/ops/internal/restriction"
+	"github.com/quorumail/quorumail/ops/internal/policies/restriction"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/queue/approval"
 )
 
-// newRestrictions returns the service without its Approvals, which need the directory.
+// newRestrictions returns the service without Approvals and Protects, which need the directory.
 func (n *node) newRestrictions() *restriction.Service {
 	return &restriction.Service{Store: n.replica, Logger: n.log,
 		TrustedNetworks: func() []netip.Prefix { return config.SMTPTrustedNetworks.From(n.directory.Lookup) }}
@@ -18,8 +19,9 @@ func (n *node) newRestrictions() *restriction.Service {
 
 // connectApprovals completes the restrictions once the mail flow exists.
 func (n *node) connectApprovals() {
+	n.restrictions.Protects = authority.Config{Reaches: reaches(), Postmaster: n.directory.PostmasterIn}.Protects
 	n.restrictions.Approvals = n.mailflow.Approvals
-	n.mailflow.Approvals.Follow(approval.ExternalMail, restriction.CurrentApprovers)
+	n.mailflow.Approvals.Follow(approval.ExternalMail, n.restrictions.CurrentApprovers)
 }
 
 func (n *node) auditDecision(ctx context.Context, r approval.Request, d approval.Decision, do func() error) error {

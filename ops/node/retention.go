@@ -5,8 +5,9 @@ import (
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/internal/erasure"
-	"github.com/quorumail/quorumail/ops/internal/legalhold"
+	"github.com/quorumail/quorumail/ops/internal/records/erasure"
+	"github.com/quorumail/quorumail/ops/internal/records/legalhold"
+	"github.com/quorumail/quorumail/ops/internal/records/orphans"
 	"github.com/quorumail/quorumail/ops/retention"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
@@ -25,11 +26,13 @@ func (n *node) legalHolds() *legalhold.Service {
 	return &legalhold.Service{Store: n.replica, Now: n.roster.Now, Audit: n.auditJob}
 }
 
+func (n *node) orphans() orphans.Service { return orphans.Service{Store: n.replica, Tables: tables()} }
+
 // registerRetention adds the admin methods for retention, legal holds and erasure.
 func (n *node) registerRetention(s *admin.Server) {
 	n.retention().Register(s)
 	n.legalHolds().Register(s)
-	(&erasure.Service{Store: n.replica, RemoveAccount: n.directory.RemoveAccount, Now: n.roster.Now}).Register(s)
+	(&erasure.Service{Store: n.replica, Tables: tables(), RemoveAccount: n.directory.RemoveAccount, Now: n.roster.Now}).Register(s)
 }
 
 // runRetention extends the legal holds before each step, so that a new member of a held group loses nothing.

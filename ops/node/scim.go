@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/internal/scim"
+	"github.com/quorumail/quorumail/ops/internal/people/scim"
 	"github.com/quorumail/quorumail/protocol/web"
 )
 

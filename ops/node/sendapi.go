@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/quorumail/quorumail/ops/internal/sendapi"
+	"github.com/quorumail/quorumail/ops/internal/applications/sendapi"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/protocol/web/access"

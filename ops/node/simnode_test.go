@@ -16,7 +16,7 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/ops/config"
-	"github.com/quorumail/quorumail/ops/internal/statistics"
+	"github.com/quorumail/quorumail/ops/internal/monitoring/statistics"
 	"github.com/quorumail/quorumail/ops/mailflow"
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/membership/join"

@@ -90,3 +90,5 @@ func (n *node) clientSetup() *setup.Service {
 	return &setup.Service{Describe: n.site.Describe, Accounts: setup.Stored{View: n.replica.View, ReadBarrier: n.replica.ReadBarrier}, Sealer: &n.keys.Sealer,
 		Certificate: n.certificate.Get, Now: n.roster.Now, Logger: n.log}
 }
+
+func (n *node) runGateway(ctx context.Context) error { return n.gateway.Run(ctx, n.port.Load()) }

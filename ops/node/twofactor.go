@@ -3,8 +3,7 @@ package node
 import (
 	"context"
 
-	"github.com/quorumail/quorumail/internal/task"
-	"github.com/quorumail/quorumail/ops/internal/twofactor"
+	"github.com/quorumail/quorumail/ops/internal/people/twofactor"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
 )
@@ -19,9 +18,6 @@ func (n *node) onAccessEvent(ctx context.Context, l access.Login, e access.Event
 	n.twoFactor().NoteEvent(ctx, l, e)
 }
 
-func (n *node) runTwoFactor(ctx context.Context) error {
-	task.OnLeader(store.Essential(ctx), twofactor.SweepInterval, n.roster.IsLeader, n.twoFactor().Sweep, func(err error) {
-		n.log.Warn("failed to apply the two-factor requirements", "pkg", "node", "err", err)
-	})
-	return nil
+func (n *node) sweepTwoFactor(ctx context.Context) error {
+	return n.twoFactor().Sweep(store.Essential(ctx))
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory/brand"
-	"github.com/quorumail/quorumail/ops/internal/colleagues"
+	"github.com/quorumail/quorumail/ops/internal/people/colleagues"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/ops/retention"
 	"github.com/quorumail/quorumail/protocol/jmap/blobs"
@@ -187,3 +187,5 @@ func (n *node) newPusher() *push.Pusher {
 		Secret:  n.keys.PushKey,
 		Revoked: n.accessPaths.Revoked})
 }
+
+func (n *node) runPush(ctx context.Context) error { return n.pusher.Run(ctx, n.jmap) }

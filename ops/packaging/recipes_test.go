@@ -13,7 +13,7 @@ import (
 )
 
 // recipePages are the pages in which every section is a recovery recipe.
-var recipePages = []string{"backup.md", "former-members.md", "keys.md", "recovery.md", "undelete.md"}
+var recipePages = []string{"backup.md", "former-members.md", "keys.md", "paused-jobs.md", "recovery.md", "undelete.md"}
 
 // containerPages are not about the package. Their commands need Docker or Kubernetes, so
 // containertest performs the restore and the replacement of a volume with runc instead.

@@ -87,6 +87,7 @@ func testLostQuorum(t *testing.T, s *site) {
 	s.define("TOKEN", survivor.begin("recovery.md#quorum-is-permanently-lost", "invite").await(joinToken))
 	node4.follow("recovery.md#quorum-is-permanently-lost", "join")
 	survivor.follow("recovery.md#quorum-is-permanently-lost", "backup target")
+	survivor.follow("paused-jobs.md#resume-jobs", "job list", "job resume")
 	survivor.run("sudo quorumail backup now && sudo quorumail backup verify /backup/before-recover")
 
 	// Together, the lost nodes have the quorum of the former cluster.

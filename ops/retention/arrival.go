@@ -32,7 +32,10 @@ type correction struct {
 }
 
 // arrivalTable has one record of an account for each of its folders in which mail expires.
-var arrivalTable = record.Table[arrivals]{Kind: "retention-folder"}
+var arrivalTable = record.Declare[arrivals]("retention-folder", record.OfAccount, record.Transient)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{arrivalTable, progressTable, ruleTable}
 
 func arrivalKey(mb *storepb.Mailbox) string { return strconv.FormatUint(mb.Id, 10) }
 

@@ -32,7 +32,7 @@ type progress struct {
 	Last    pass  `json:"last"` // the last complete one
 }
 
-var progressTable = record.Table[progress]{Kind: "retention-progress"}
+var progressTable = record.Declare[progress]("retention-progress", record.OfSite, record.Transient)
 
 func readProgress(v *state.View) (record.Row[progress], *storepb.ClusterRecord, error) {
 	row, rowErr := progressTable.Get(v, record.Site, "")

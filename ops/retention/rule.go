@@ -40,7 +40,7 @@ type rule struct {
 	revision uint64 // of its record
 }
 
-var ruleTable = record.Table[rule]{Kind: "retention-rule"}
+var ruleTable = record.Declare[rule]("retention-rule", record.OfScope, record.Policy)
 
 func keyPrefix(s scope.Scope) string { return string(s) + "\x00" }
 

@@ -26,11 +26,9 @@ type Service struct {
 
 // Register adds the methods to the admin API.
 func (s *Service) Register(server *admin.Server) {
+	server.DescribeResource(Resource)
 	server.Describe(
-		admin.Method{Name: "retention.list", Summary: "List the retention rules", Effect: admin.Reads, Who: admin.DomainAdmins},
 		admin.Method{Name: "retention.preview", Summary: "Preview what the retention rules, or an unsaved one, would delete", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "scope"},
-		admin.Method{Name: "retention.set", Summary: "Create or change a retention rule", Who: admin.DomainAdmins, Subject: "scope", Logged: "folder days forever"},
-		admin.Method{Name: "retention.remove", Summary: "Remove a retention rule", Who: admin.DomainAdmins, Subject: "scope", Logged: "folder"},
 		admin.Method{Name: "retention.resume", Summary: "Resume retention after a restore, a recovery or a jump of the clock", Who: admin.SiteAdmins})
 	admin.Handle(server, "retention.list", s.list)
 	admin.Handle(server, "retention.set", s.set)
@@ -51,12 +49,7 @@ func (s *Service) Register(server *admin.Server) {
 
 // read calls f with a view that shows every acknowledged write.
 func (s *Service) read(ctx context.Context, f func(*state.View) error) error {
-	v, err := record.Latest(ctx, s.Store)
-	if err != nil {
-		return err
-	}
-	defer v.Close()
-	return f(v)
+	return record.Read(ctx, s.Store, f)
 }
 
 // list shows a domain administrator the site's rules too, because they apply to the domain.

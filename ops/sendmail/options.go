@@ -10,7 +10,7 @@ import (
 
 	gosmtp "github.com/emersion/go-smtp"
 
-	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 )
 
 type mode int

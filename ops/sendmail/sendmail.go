@@ -13,7 +13,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/runas"
 	"github.com/quorumail/quorumail/ops/config"
-	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 )
 
 // Exit statuses of sysexits.h.

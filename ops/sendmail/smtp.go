@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/plaintext"
-	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 )
 
 // session is the SMTP dialogue of -bs. It is separate from the node's SMTP server because it works

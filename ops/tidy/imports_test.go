@@ -15,7 +15,7 @@ import (
 //
 // An allowed folder includes its subfolders, unless it starts with "=". The entry with the longest
 // matching folder applies, and the packages under one entry may import each other. In addition,
-// every package outside jepsen may import internal, store/record, store/delegation, store/calstore and store/scope are
+// every package outside jepsen may import internal, store/record, store/delegation, store/calstore, internal/pause and store/scope are
 // allowed wherever store/state is, and store/bodywait wherever store is.
 var importTable = []struct {
 	folder string
@@ -35,8 +35,9 @@ var importTable = []struct {
 	{"store/state", []string{"=store", "=store/storepb", "=store/kv", "=store/blob", "=store/broken", "=store/chain"}},
 	{"store/chain", []string{"=store/storepb"}},
 	{"store/scope", []string{"=store", "=store/storepb", "=store/state"}},
-	{"store/record", []string{"=store", "=store/storepb", "=store/state"}},
+	{"store/record", []string{"=store", "=store/storepb", "=store/state", "=store/scope"}},
 	{"store/delegation", []string{"=store", "=store/storepb", "=store/state"}},
+	{"internal/pause", []string{"=store", "=store/storepb", "=store/state"}},
 	{"store/calstore", []string{"=store", "=store/storepb", "=store/state"}},
 	// The only upward import. The released API pins it: textindex.Query holds a mime.Pattern, and
 	// replica.ThreadKeys parses a mime.Summary. protocol/mime itself imports nothing of ours.
@@ -73,7 +74,7 @@ var opsLayers = [][]string{
 	// Basics. The two packages under ops/node are leaves that keep their released import paths.
 	{"ops/admin", "ops/config", "ops/health", "ops/seal", "ops/node/identity", "ops/node/machine"},
 	// The directory of domains and accounts.
-	{"ops/directory", "ops/internal/profile"},
+	{"ops/directory", "ops/internal/people/profile"},
 	// Features: every folder that is not listed elsewhere.
 	{"ops"},
 	// The node, which wires the features together.
@@ -108,13 +109,13 @@ func mayImport(from, to string) bool {
 		return false
 	}
 	switch {
-	case under(to, "internal"):
+	case under(to, "internal") && to != "internal/pause":
 		return !under(from, "jepsen")
 	case under(from, "ops") && under(to, "ops"):
 		return opsLayer(to) <= opsLayer(from)
 	case to == "store/record" && folder != "store/state":
 		to = "store/state"
-	case (to == "store/delegation" || to == "store/calstore" || to == "store/scope") && folder != "store/state" && folder != "store/record":
+	case (to == "store/delegation" || to == "store/calstore" || to == "internal/pause" || to == "store/scope") && folder != "store/state" && folder != "store/record":
 		to = "store/state"
 	case under(to, "store/bodywait") && folder != "store/bodywait":
 		to = "store"

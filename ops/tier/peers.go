@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/ops/internal/peercall"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -48,15 +49,7 @@ type response struct {
 
 // Answer serves Method.
 func (s *Service) Answer(ctx context.Context, raw []byte) ([]byte, error) {
-	var req request
-	if err := json.Unmarshal(raw, &req); err != nil {
-		return nil, fmt.Errorf("decode the request: %w", err)
-	}
-	res, err := s.answer(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(res)
+	return peercall.Serve(s.answer)(ctx, "", raw)
 }
 
 func (s *Service) answer(ctx context.Context, req request) (res response, err error) {

@@ -52,7 +52,10 @@ func (s *span) cover(o span) {
 
 func (s *span) add(unixMs int64) { s.cover(span{s.Count + 1, unixMs, unixMs}) }
 
-var lossTable = record.Table[losses]{Kind: "verify-losses"}
+var lossTable = record.Declare[losses]("verify-losses", record.OfSite, record.Ledger)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{lossTable}
 
 func (l losses) all() span {
 	s := l.Unlisted

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorumail/quorumail/ops/internal/peercall"
 	"github.com/quorumail/quorumail/ops/verify/internal/receipt"
 	"github.com/quorumail/quorumail/store"
 )
@@ -41,15 +42,7 @@ type response struct {
 
 // Answer serves Method.
 func (s *Service) Answer(ctx context.Context, raw []byte) ([]byte, error) {
-	var req request
-	if err := json.Unmarshal(raw, &req); err != nil {
-		return nil, fmt.Errorf("decode the request: %w", err)
-	}
-	res, err := s.answer(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(res)
+	return peercall.Serve(s.answer)(ctx, "", raw)
 }
 
 func (s *Service) answer(ctx context.Context, req request) (res response, err error) {

@@ -15,9 +15,12 @@ import (
 )
 
 // formerHolders expires its records after two years. Only a hold that nobody lifts keeps mail longer.
-var formerHolders = record.Table[uint64]{Kind: "former-holder", TTL: 2 * 365 * 24 * time.Hour,
-	Encode: func(account uint64) ([]byte, error) { return binary.BigEndian.AppendUint64(nil, account), nil },
-	Decode: func(raw []byte) (uint64, error) { return binary.BigEndian.Uint64(raw), nil }}
+var formerHolders = record.Declare[uint64]("former-holder", record.OfSite, record.Ledger).Expiring(2*365*24*time.Hour).Encoded(
+	func(account uint64) ([]byte, error) { return binary.BigEndian.AppendUint64(nil, account), nil },
+	func(raw []byte) (uint64, error) { return binary.BigEndian.Uint64(raw), nil })
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{formerHolders}
 
 // Store is this node's copy of the state.
 type Store interface {

@@ -2,6 +2,7 @@ package approval
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
@@ -71,6 +72,16 @@ func (d *Desk) commitDecision(ctx context.Context, id string, decision Decision)
 		}
 		return []record.Change{requests.Save(row)}, nil
 	})
+	return err
+}
+
+// Withdraw rejects a request in the name of its sender, if it is still pending. The next sweep
+// releases its entries, which then fail.
+func Withdraw(ctx context.Context, s record.Store, id, sender string) error {
+	err := New(Config{Store: s}).commitDecision(ctx, id, Decision{State: Rejected, Who: sender, Via: ViaAdmin})
+	if errors.Is(err, store.ErrDenied) { // it was decided meanwhile
+		return nil
+	}
 	return err
 }
 

@@ -13,7 +13,10 @@ import (
 )
 
 // refusalsTold has a record for each queued message whose sender was told of a refusal.
-var refusalsTold = record.Strings("approval-refusal", 7*24*time.Hour)
+var refusalsTold = record.DeclareStrings("approval-refusal", record.OfSite, record.Transient).Expiring(7 * 24 * time.Hour)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{refusalsTold, requests}
 
 // TellRefusal tells a sender, once for each queued message, why a list's external members do not get
 // it. Their entries cause no bounce. The caller fails them only after it has returned nil.

@@ -93,7 +93,7 @@ func (d *Desk) nextStep(ctx context.Context, v *state.View, id string) (step, er
 		return d.commit(ctx, requests.Delete(record.Site, id)), nil
 	case r.State != Pending:
 		return d.release(ctx, v, r)
-	case cluster.TicksMs >= r.CreatedTick+uint64(r.Wait.Milliseconds()): // a wrong clock cannot hurry replicated time
+	case cluster.TicksMs >= r.CreatedTick+uint64(r.Wait.Milliseconds()) && Job.Check(v) == nil: // a wrong clock cannot hurry replicated time
 		return func() error { return d.Decide(ctx, id, Decision{State: Expired, Who: "expiry", Via: ViaExpiry}) }, nil
 	}
 	approvers, err := d.approversOf(v, r)

@@ -9,6 +9,8 @@ import (
 	"github.com/quorumail/quorumail/store/state"
 )
 
+const calendarSharesKind = "calendar-shares-announced"
+
 // AnnounceCalendarShare notifies an account before it shares the calendar with a name. An empty
 // grantee stands for a secret link, and an empty name for the link that looks up free and busy times.
 // If it fails, the calendar must not be shared, as with AnnounceShare.
@@ -31,7 +33,7 @@ func (s *Sender) AnnounceCalendarShare(ctx context.Context, view func() *state.V
 			"Other calendars may have been shared too. The calendar in webmail shows with whom each one is shared.\n\n"+
 			"If you did not ask for this, stop the sharing, change your password, remove your app passwords, and tell your administrator. "+
 			"A new password alone does not end the sharing.\n", account.Address, what, who))
-	t := topic{kind: "calendar-shares-announced", account: account.Id, subject: strconv.Quote(grantee)}
+	t := topic{kind: calendarSharesKind, account: account.Id, subject: strconv.Quote(grantee)}
 	if grantee == "" { // each link is a secret of its own
 		t.subject += strconv.Quote(name)
 	}

@@ -15,6 +15,9 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
+// Tables lists the tables of this package.
+var Tables = record.DeclareKinds(record.OfSite, record.Transient, calendarSharesKind, scheduledKind, sharesKind)
+
 // maxPerDay bounds the notifications of one kind about one account.
 const maxPerDay = 20
 

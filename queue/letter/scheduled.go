@@ -9,6 +9,8 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
+const scheduledKind = "scheduled-held"
+
 // AnnounceScheduledHold tells the recipients that a scheduled message did not leave, because its
 // sender has lost the right to send it.
 func (s *Sender) AnnounceScheduledHold(ctx context.Context, view func() *state.View, to []state.Recipient, m *storepb.QueueMessage) error {
@@ -17,5 +19,5 @@ func (s *Sender) AnnounceScheduledHold(ctx context.Context, view func() *state.V
 		i18n.New("letter.scheduled-body", "A message from %q that was scheduled for %s was not sent. At that time the sending account "+
 			"or its domain was suspended, or the account was removed or no longer allowed to send as this address.\n\n"+
 			"The message is held in the queue with the ID %s. An administrator can see the reason, and release or delete it.\n", m.EnvelopeFrom, due, m.QueueId))
-	return s.sendLimited(ctx, view, topic{kind: "scheduled-held", account: m.Account, subject: m.QueueId}, Letter{To: to, Text: text})
+	return s.sendLimited(ctx, view, topic{kind: scheduledKind, account: m.Account, subject: m.QueueId}, Letter{To: to, Text: text})
 }

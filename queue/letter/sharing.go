@@ -13,6 +13,8 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
+const sharesKind = "shares-announced"
+
 // share is a grant that a user is about to make.
 type share struct {
 	owner, actor *storepb.Account
@@ -34,7 +36,7 @@ func (s *Sender) AnnounceShare(ctx context.Context, view func() *state.View, act
 	if to.Shared != "" {
 		to = sh.actor
 	}
-	t := topic{kind: "shares-announced", account: to.Id, subject: fmt.Sprint(sh.owner.Id, " ", sh.who, " ", sh.folder == "INBOX")}
+	t := topic{kind: sharesKind, account: to.Id, subject: fmt.Sprint(sh.owner.Id, " ", sh.who, " ", sh.folder == "INBOX")}
 	return s.sendLimited(ctx, view, t, Letter{To: []state.Recipient{{Account: store.AccountID(to.Id), Address: to.Address}}, Text: sh.text})
 }
 

@@ -32,7 +32,7 @@ type Subscription struct {
 	LastBounce time.Time `json:"last_bounce,omitzero"`
 }
 
-var subscriptions = record.Table[Subscription]{Kind: state.ListMemberMemo}
+var subscriptions = record.Declare[Subscription](state.ListMemberMemo, record.OfGroup, record.UserData)
 
 // Member is an account, an external address or another list that a list's group leads to.
 type Member struct {

@@ -112,12 +112,7 @@ func handled(reason string) *queue.ListOutcome {
 
 // read calls f with a view that shows every acknowledged write.
 func (s *Service) read(ctx context.Context, f func(*state.View) error) error {
-	v, err := record.Latest(ctx, s.cfg.Store)
-	if err != nil {
-		return err
-	}
-	defer v.Close()
-	return f(v)
+	return record.Read(ctx, s.cfg.Store, f)
 }
 
 func refOf(e *storepb.QueueEntry) *storepb.QueueRef {

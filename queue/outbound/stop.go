@@ -20,12 +20,15 @@ import (
 
 // stops is keyed by account id and belongs to the site, so that it can be listed. The record of a
 // resumed account is empty.
-var stops = record.Table[Stop]{Kind: "outbound-stop", Decode: func(raw []byte) (s Stop, err error) {
+var stops = record.Declare[Stop]("outbound-stop", record.OfAccountInKey, record.Ledger).Encoded(nil, func(raw []byte) (s Stop, err error) {
 	if len(raw) > 0 {
 		err = json.Unmarshal(raw, &s)
 	}
 	return s, err
-}}
+})
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{stops}
 
 // Cause is which limit an account exceeded.
 type Cause string
@@ -176,6 +179,6 @@ func (l *Limiter) Resume(ctx context.Context, address smtp.Address) (stopped boo
 	if err != nil || s.Cause == "" {
 		return false, err
 	}
-	_, err = record.Commit(ctx, l.Store, record.Strings(stops.Kind, forgetAfter).Put(record.Site, s.key(), ""))
+	_, err = record.Commit(ctx, l.Store, stops.Undecoded().Expiring(forgetAfter).Put(record.Site, s.key(), ""))
 	return true, err
 }

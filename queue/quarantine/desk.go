@@ -35,7 +35,10 @@ type Kept struct {
 }
 
 // requests has an empty record for each message whose release an account has requested.
-var requests = record.Strings("quarantine-asked", 0)
+var requests = record.DeclareStrings("quarantine-asked", record.OfAccount, record.UserData)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{requests, notified}
 
 // KeptOf lists the newest messages that were kept from an account, or that it sent, and counts them all.
 func (k *Keeper) KeptOf(v *state.View, id store.AccountID) (list []*Kept, total int, err error) {

@@ -220,7 +220,7 @@ func (r *Reporter) admit(v *state.View, pending []string, report *received) (key
 	ofReporter := ofDay + digest(report.Reporter)
 	key = ofReporter + digest(string(report.Kind)+" "+report.Domain+" "+report.id)
 	keys := slices.Clone(pending)
-	err = record.Strings(receivedReports.Kind, 0).Each(v, record.Site, ofDay, func(row record.Row[string]) bool {
+	err = receivedReports.Undecoded().Each(v, record.Site, ofDay, func(row record.Row[string]) bool {
 		keys = append(keys, row.Key)
 		return true
 	})

@@ -31,14 +31,17 @@ const (
 // The tables, with the parts of their keys.
 var (
 	// Our domain, day, reporter and report id; all but the day as digests.
-	receivedReports = record.Table[received]{Kind: "report-received"}
+	receivedReports = record.Declare[received]("report-received", record.OfSite, record.Ledger)
 	// Mailbox and UIDVALIDITY, per account. The counter is the last UID that was read.
-	cursors = record.Strings("report-cursor", KeepDays*day)
+	cursors = record.DeclareStrings("report-cursor", record.OfAccount, record.Transient).Expiring(KeepDays * day)
 	// Day, kind, domain and the value's digest. The counter is how often the value was observed.
-	observations = record.Strings("report-row", keepRows)
+	observations = record.DeclareStrings("report-row", record.OfSite, record.Transient).Expiring(keepRows)
 	// Day, kind and domain. The counter is the seconds of the day that have been reported.
-	reported = record.Strings("report-sent", 2*keepRows)
+	reported = record.DeclareStrings("report-sent", record.OfSite, record.Transient).Expiring(2 * keepRows)
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{receivedReports, cursors, observations, reported}
 
 const day = 24 * time.Hour
 

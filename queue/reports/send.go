@@ -30,6 +30,9 @@ func (r *Reporter) Sends() bool { return r.cfg.Sends(DMARC) || r.cfg.Sends(TLS) 
 
 // Send queues the reports about the days (UTC) that are over, and tells how many; early, also those about today so far. What fails is tried by the next call.
 func (r *Reporter) Send(ctx context.Context, early bool) (int, error) {
+	if err := Job.CheckLocal(r.cfg.Store); err != nil {
+		return 0, err
+	}
 	var topics []topic
 	open := dayOf(r.cfg.Now().Add(-settle))
 	v := r.cfg.Store.View()

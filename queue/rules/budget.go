@@ -29,7 +29,12 @@ const (
 )
 
 // copyClaims holds the concatenated claims for a queue id and a recipient.
-var copyClaims = record.Strings("sieve-copies", forwardedFor)
+var copyClaims = record.DeclareStrings("sieve-copies", record.OfSite, record.Transient).Expiring(forwardedFor)
+
+// Tables lists the tables of this package.
+var Tables = slices.Concat(record.Tables{copyClaims},
+	record.DeclareKinds(record.OfAccount, record.Ledger, memoDuplicate, memoForwarded, memoAnswered),
+	record.DeclareKinds(record.OfAccount, record.Transient, memoFailure, memoUnsent, memoUnsentCount, memoRepliesForwarded))
 
 // Proposer proposes a command and waits until this node has applied it.
 type Proposer interface {

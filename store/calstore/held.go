@@ -15,15 +15,14 @@ import (
 const heldPeriod = 30 * 24 * time.Hour
 
 // heldCounter is trashCounter for an account under legal hold.
-func heldCounter(v *state.View, a store.AccountID) (counter *storepb.MemoChange, roomBytes int64, err error) {
+func heldCounter(v *state.View, a store.AccountID) (counter *storepb.MemoChange, limitBytes int64, err error) {
 	cluster, err := v.Cluster()
 	if err != nil {
 		return nil, 0, err
 	}
 	periodMs := uint64(heldPeriod.Milliseconds())
 	counter = &storepb.MemoChange{Account: uint64(a), Kind: Trash.Kind, Key: binary.BigEndian.AppendUint64([]byte("h"), cluster.TicksMs/periodMs), Add: []int64{0}, KeepMs: periodMs}
-	roomBytes, err = roomLeft(v, counter, maxTrashBytes)
-	return counter, roomBytes, err
+	return counter, maxTrashBytes, nil
 }
 
 // errTrashFull refuses a change that would destroy held data. Users read it, so it does not mention the hold.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/state"
 )
 
 // Link is a secret URL that works without a login.
@@ -17,4 +18,9 @@ type Link struct {
 
 // Links has the links of an account, by the SHA-256 of their token in hexadecimal. The token itself
 // is not stored. Links end with the removal of their account.
-var Links = record.Table[Link]{Kind: "calendar-link"}
+var Links = record.Declare[Link]("calendar-link", record.OfAccount, record.Session|record.RolledBack)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{Links, Outbox, Resources, Trash,
+	record.DeclareStrings(state.CalendarMemo, record.OfAccount, record.UserData|record.Secured|record.RolledBack|record.RestoredWithAccount|record.Charged),
+	record.DeclareStrings(shareKind, record.OfSite, record.Ledger)}

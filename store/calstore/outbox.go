@@ -1,11 +1,14 @@
 package calstore
 
 import (
+	"cmp"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/scope"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -15,9 +18,12 @@ type Message struct {
 	// Account submits it from its own address, unless it may send as From. It differs from the
 	// calendar's owner if somebody else made the change.
 	Account store.AccountID `json:"account"`
-	From    string          `json:"from"` // the organizer or attendee that it speaks for
-	To      []string        `json:"to"`
-	Purpose Purpose         `json:"purpose"`
+	// CausedBy is the user whose change caused it, and whose outbox and rate limit it uses. It differs
+	// from Account for a room's mail. 0 stands for Account.
+	CausedBy store.AccountID `json:"causedBy,omitempty"`
+	From     string          `json:"from"` // the organizer or attendee that it speaks for
+	To       []string        `json:"to"`
+	Purpose  Purpose         `json:"purpose"`
 	// Applied says that the recipients' calendars have the change already, so the mail only tells them.
 	Applied bool `json:"applied,omitempty"`
 	// Automatic says that no person wrote it, as with the answer of a room.
@@ -42,21 +48,26 @@ const (
 	Approval Purpose = "approval"
 )
 
-// Outbox has the waiting messages, as records of the site. A key begins with the account's id.
+// Outbox has the waiting messages, as records of the site. A key begins with the id of CausedBy.
 // Messages of one account must be sent in the order of their revisions, and each must be deleted by
 // the command that submits it.
-var Outbox = record.Table[Message]{Kind: state.CalendarOutboxMemo,
-	Encode: func(m Message) ([]byte, error) { return encodeWithText(m, m.Data) },
-	Decode: func(raw []byte) (m Message, err error) {
+var Outbox = record.Declare[Message](state.CalendarOutboxMemo, outboxOwner, record.UserData|record.Secured).Encoded(
+	func(m Message) ([]byte, error) { return encodeWithText(m, m.Data) },
+	func(raw []byte) (m Message, err error) {
 		m.Data, err = decodeWithText(raw, &m)
 		return m, err
-	}}
+	})
 
 // The bounds of the messages of one account that wait.
 const (
 	maxOutboxMessages = 2000
 	maxOutboxBytes    = 32 << 20
 )
+
+func outboxOwner(_ store.AccountID, key string) scope.Scope {
+	id, _ := strconv.ParseUint(key[:min(len(key), 16)], 16, 64)
+	return scope.Account(store.AccountID(id))
+}
 
 func outboxPrefix(a store.AccountID) memoID {
 	return memoID{record.Site, Outbox.Kind, fmt.Sprintf("%016x", uint64(a))}
@@ -68,7 +79,7 @@ func (tx *Tx) Send(m Message) error {
 	if err != nil {
 		return err
 	}
-	id := outboxPrefix(m.Account)
+	id := outboxPrefix(cmp.Or(m.CausedBy, m.Account))
 	id.key += fmt.Sprintf("%06x%s", len(tx.writes), NewID()) // within one command, the order is that of the calls
 	return tx.set(id, raw)
 }

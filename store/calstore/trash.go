@@ -34,15 +34,16 @@ const TrashPrefix = "i"
 
 // Trash has the deleted items of an account. The keys that begin with "w" count the bytes of one
 // retention period, those with "h" do so under legal hold, and those with "s" are NoteCancellation's.
-var Trash = record.Table[TrashItem]{Kind: state.CalendarTrashMemo,
-	Encode: func(item TrashItem) ([]byte, error) { return encodeWithText(item, item.Data) },
-	Decode: func(raw []byte) (item TrashItem, err error) {
+// The key of a guest's counter ends in the guest's id.
+var Trash = record.Declare[TrashItem](state.CalendarTrashMemo, record.OfAccount, record.UserData).Encoded(
+	func(item TrashItem) ([]byte, error) { return encodeWithText(item, item.Data) },
+	func(raw []byte) (item TrashItem, err error) {
 		item.Data, err = decodeWithText(raw, &item)
 		return item, err
-	}}
+	})
 
 // maxTrashBytes bounds what an account adds to its trash within one retention period, if its quota
-// is not lower. What it deletes beyond that is not kept.
+// is not lower. What it deletes beyond that is not kept. Each guest has the same limit again.
 const maxTrashBytes = 256 << 20
 
 // Discard returns the changes that put items into an account's trash. There are none if undelete is
@@ -50,14 +51,25 @@ const maxTrashBytes = 256 << 20
 //
 // Under legal hold every item is kept, or the error is store.ErrOverQuota.
 func Discard(v *state.View, a store.AccountID, items ...TrashItem) ([]*storepb.MemoChange, error) {
+	return discard(v, a, a, items)
+}
+
+func discard(v *state.View, a, by store.AccountID, items []TrashItem) ([]*storepb.MemoChange, error) {
 	held, heldErr := v.UnderHold(a)
 	windowMs, windowErr := v.UndeleteWindowMs()
 	count := trashCounter
 	if held {
 		count = heldCounter
 	}
-	counter, room, err := count(v, a)
+	counter, limit, err := count(v, a)
 	if err := errors.Join(heldErr, windowErr, err); err != nil || counter == nil {
+		return nil, err
+	}
+	if by != a {
+		counter.Key = binary.BigEndian.AppendUint64(counter.Key, uint64(by))
+	}
+	room, err := roomLeft(v, counter, limit)
+	if err != nil {
 		return nil, err
 	}
 	var changes []*storepb.MemoChange
@@ -80,9 +92,8 @@ func Discard(v *state.View, a store.AccountID, items ...TrashItem) ([]*storepb.M
 	return append(changes, counter), nil
 }
 
-// trashCounter returns the change that adds to the bytes of the current retention period, and how
-// many may still be added.
-func trashCounter(v *state.View, a store.AccountID) (counter *storepb.MemoChange, roomBytes int64, err error) {
+// trashCounter returns the change that adds to the bytes of the current retention period, and their limit.
+func trashCounter(v *state.View, a store.AccountID) (counter *storepb.MemoChange, limitBytes int64, err error) {
 	cluster, err := v.Cluster()
 	if err != nil || cluster.Version < store.FormatCalendars {
 		return nil, 0, err
@@ -95,14 +106,13 @@ func trashCounter(v *state.View, a store.AccountID) (counter *storepb.MemoChange
 	if err != nil {
 		return nil, 0, err
 	}
-	if roomBytes, _, err = v.Quota(account); err != nil {
+	if limitBytes, _, err = v.Quota(account); err != nil {
 		return nil, 0, err
-	} else if roomBytes <= 0 || roomBytes > maxTrashBytes {
-		roomBytes = maxTrashBytes
+	} else if limitBytes <= 0 || limitBytes > maxTrashBytes {
+		limitBytes = maxTrashBytes
 	}
 	counter = &storepb.MemoChange{Account: uint64(a), Kind: Trash.Kind, Key: binary.BigEndian.AppendUint64([]byte("w"), cluster.TicksMs/keepMs), Add: []int64{0}, KeepMs: keepMs}
-	roomBytes, err = roomLeft(v, counter, roomBytes)
-	return counter, roomBytes, err
+	return counter, limitBytes, nil
 }
 
 // roomLeft returns what a counter leaves of a limit.
@@ -115,8 +125,11 @@ func roomLeft(v *state.View, counter *storepb.MemoChange, limitBytes int64) (int
 }
 
 // Discard puts an item into an account's trash.
-func (tx *Tx) Discard(a store.AccountID, item TrashItem) error {
-	changes, err := Discard(tx.view, a, item)
+func (tx *Tx) Discard(a store.AccountID, item TrashItem) error { return tx.DiscardBy(a, a, item) }
+
+// DiscardBy is Discard within the limit of the account that deletes the item.
+func (tx *Tx) DiscardBy(a, by store.AccountID, item TrashItem) error {
+	changes, err := discard(tx.view, a, by, []TrashItem{item})
 	for _, c := range changes {
 		w := write{value: c.Value, keepMs: c.KeepMs}
 		copy(w.add[:], c.Add)

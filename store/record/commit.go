@@ -128,6 +128,16 @@ func Latest(ctx context.Context, s Reader) (*state.View, error) {
 	return s.View(), nil
 }
 
+// Read calls f with the Latest view.
+func Read(ctx context.Context, s Reader, f func(*state.View) error) error {
+	v, err := Latest(ctx, s)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	return f(v)
+}
+
 // Transact commits the changes that plan derives from the latest state, and starts again if a
 // conditional change conflicts. An error from plan ends it and is returned unchanged.
 func Transact(ctx context.Context, s Store, plan func(*state.View) ([]Change, error)) (revision uint64, err error) {

@@ -16,14 +16,17 @@ import (
 const Site store.AccountID = 0
 
 // Table describes one kind of record. Kind and the encoding are stored data and must never change.
+// Create it with Declare: a literal has no owner and no lifecycle.
 type Table[T any] struct {
 	Kind   string                  // lower-case letters, digits and "-"
 	TTL    time.Duration           // counted from each write; 0: records do not expire
 	Encode func(T) ([]byte, error) // default: JSON
 	Decode func([]byte) (T, error) // default: JSON
+
+	declaration Declaration
 }
 
-// Strings returns a table whose values are stored as they are, without an encoding.
+// Strings is DeclareStrings without an owner and a lifecycle, for programs outside the server.
 func Strings(kind string, ttl time.Duration) Table[string] {
 	return Table[string]{Kind: kind, TTL: ttl,
 		Encode: func(s string) ([]byte, error) { return []byte(s), nil },

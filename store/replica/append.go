@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -44,6 +45,12 @@ func (r *Replica) AppendMessages(ctx context.Context, ups []*Upload, op *storepb
 			op.Messages[i].Body = ref
 			room -= int64(len(ref.Inline))
 		}
-		return func(c *storepb.Command) { c.Op = &storepb.Command_AppendMessages{AppendMessages: op} }, nil
+		return func(c *storepb.Command) {
+			c.Op = &storepb.Command_AppendMessages{AppendMessages: op}
+			if len(op.Messages) > 0 && len(op.Messages[0].Targets) > 0 {
+				to := op.Messages[0].Targets[0]
+				state.NameGuest(c, store.AccountID(cmp.Or(to.Reader, to.Account)))
+			}
+		}, nil
 	})
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -161,7 +162,7 @@ func (r *Replica) proposeNow(ctx context.Context, fill func(*storepb.Command)) (
 		return nil, fmt.Errorf("propose: %w", err)
 	}
 	defer done()
-	if err := r.checkGrowth(ctx, c); err != nil {
+	if err := cmp.Or(r.checkGrowth(ctx, c), r.checkReserve(c)); err != nil {
 		return nil, err
 	}
 	ctx, cancel = context.WithTimeout(ctx, r.cfg.Intervals.Propose) // a longer deadline is for admission
@@ -204,6 +205,15 @@ func (r *Replica) withDeadline(ctx context.Context) (context.Context, context.Ca
 		return context.WithCancel(ctx)
 	}
 	return context.WithTimeout(ctx, r.cfg.Intervals.Propose)
+}
+
+func (r *Replica) checkReserve(c *storepb.Command) error {
+	if c.Guest == 0 {
+		return nil
+	}
+	v := r.View()
+	defer v.Close()
+	return v.CheckReserve(c)
 }
 
 // commandVersion is the format in which this node writes commands. The cluster's record says which format every member can read; this program may know a

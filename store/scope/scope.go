@@ -107,6 +107,20 @@ func (s Scope) Name(v *state.View) (string, error) {
 	return s.value(), nil
 }
 
+// Exists reports whether the domain, group or account of s exists. Any other scope does.
+func (s Scope) Exists(v *state.View) (_ bool, err error) {
+	switch s.Kind() {
+	case KindDomain:
+		_, err = v.Domain(s.value())
+	case KindAccount:
+		_, err = v.Account(s.AccountID())
+	case KindGroup:
+		alias, err := v.Alias(s.value())
+		return alias.GetGroup(), store.IgnoreNotFound(err)
+	}
+	return err == nil, store.IgnoreNotFound(err)
+}
+
 // Domain returns the domain that s belongs to, and "" for the site. A group can have members in
 // other domains.
 func (s Scope) Domain(v *state.View) (string, error) {

@@ -24,6 +24,8 @@ type aclCache struct {
 	tables    cacheMap[store.AccountID, aclTable]
 	accesses  cacheMap[accessKey, *GuestAccess]
 	sources   cacheMap[struct{}, map[string][]string] // the aliases and groups that name each address
+
+	memoOwners cacheMap[string, []uint64] // by kind
 }
 
 // aclTable has the ACL entries of one owner by grantee, each list sorted by mailbox.

@@ -343,3 +343,25 @@ func TestReferencesFollowARenamedAccount(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
+
+// A removed account keeps its address, so it can have the same one as the account that it may send as.
+func TestSendAsOfARemovedNamesakeEndsWithTheAccount(t *testing.T) {
+	for version, want := range map[uint32]string{9: "[binh@example.test]", store.FormatLifecycles: "[]"} {
+		b := newBench(t, "")
+		an, sender := b.newReferencedAccount()
+		b.do(removalOf(sender))
+		b.renameTo(an, "binh@example.test")
+		removal := removalOf(an)
+		removal.Version = version
+		b.do(removal)
+		b.account("binh@example.test")
+		b.do(returnOf(sender, "old@example.test"))
+		b.read(func(v *View) error {
+			a, err := v.Account(store.AccountID(sender))
+			if got := fmt.Sprint(a.GetMaySendAs()); got != want {
+				t.Errorf("at format %d it may send as %s, want %s", version, got, want)
+			}
+			return err
+		})
+	}
+}

@@ -140,7 +140,7 @@ func (b *batch) restoredEntry(owner uint64, r *storepb.DeletedRights, deletedUni
 	if err != nil || !guarded || r.Denied == 0 {
 		return e, err
 	}
-	if kind, err := kindOf(b, r.Who); err != nil || kind != "" {
+	if kind, err := kindOf(b, r.Who); err != nil || kind != "" && kind != whoGroup {
 		return e, err
 	}
 	return aclEntry{MailboxRights: &storepb.MailboxRights{Denied: r.Denied}, who: r.Who}, nil // as in retireGroupEntries

@@ -334,6 +334,9 @@ func (b *batch) putAlias(op *storepb.PutAlias) (*storepb.Result, error) {
 		if res, err := b.checkFree(a.Address); res != nil || err != nil {
 			return res, err
 		}
+		if a.Group && a.Source == "" && b.cmd.Version >= store.FormatLifecycles { // a sync creates the same LDAP group again
+			a.CreatedUnixMs = b.cmd.TimeUnixMs
+		}
 		if err := b.forgetList(a); err != nil { // of a group that ended with its last member
 			return nil, err
 		}

@@ -18,6 +18,9 @@ import (
 // the first change of each item that existed when thinning began is recorded. A rollback to any
 // moment before the flood needs no more than that, and the account's own size bounds it. A reserve
 // bounds it too. HistoryBudget says what was left out, so that a rollback can tell.
+//
+// Each guest has budgets of their own, so their changes never thin the owner's. The records of all
+// users share one sequence, which the owner's budget counts.
 
 // HistoryDays is for how many days the history is kept.
 const HistoryDays = 30
@@ -58,10 +61,12 @@ func historyClassOf(kind string, k []byte) HistoryClass {
 
 // historyWriter adds to one class of an account's history of today. It ends with add or skip.
 type historyWriter struct {
-	*storepb.HistoryBudget
-	b       *batch
-	at      []byte // the key of the budget, and the prefix of the class's other keys
-	reserve int64  // the limit of Bytes while it is thinned
+	*storepb.HistoryBudget                        // of the user who makes the change
+	owner                  *storepb.HistoryBudget // the same, unless that user is a guest
+	guest                  uint64
+	b                      *batch
+	at                     []byte // the key of the owner's budget, and the prefix of the class's other keys
+	reserve                int64  // the limit of Bytes while it is thinned
 }
 
 // history returns nil before the format that has a history. The cluster's version counts too, as in
@@ -72,7 +77,7 @@ func (b *batch) history(account uint64, class HistoryClass) (*historyWriter, err
 		return nil, err
 	}
 	w := &historyWriter{HistoryBudget: &storepb.HistoryBudget{}, b: b, at: historyKey(day(cr), account, uint32(class))}
-	if _, err := load(b, w.at, w.HistoryBudget); err != nil || w.Bytes < minHistoryBudget {
+	if err := w.loadBudgets(account); err != nil || w.Bytes < minHistoryBudget {
 		return w, err
 	}
 	a := &storepb.Account{}
@@ -94,35 +99,60 @@ func (b *batch) history(account uint64, class HistoryClass) (*historyWriter, err
 	return w, nil
 }
 
+func (w *historyWriter) loadBudgets(account uint64) error {
+	w.owner = w.HistoryBudget
+	_, err := load(w.b, w.at, w.owner)
+	if c := w.b.cmd; err == nil && c.Version >= store.FormatGuestHistory && c.Guest != 0 && c.Guest != account {
+		w.guest, w.HistoryBudget = c.Guest, &storepb.HistoryBudget{}
+		_, err = load(w.b, w.subKey("g", w.guest), w.HistoryBudget)
+	}
+	return err
+}
+
+func (w *historyWriter) saveBudgets() error {
+	if err := w.b.save(w.at, w.owner); err != nil || w.guest == 0 {
+		return err
+	}
+	return w.b.save(w.subKey("g", w.guest), w.HistoryBudget)
+}
+
 func (w *historyWriter) full() bool { return w.Thinned && w.Bytes >= w.reserve }
 
 // add writes a record, unless the reserve is used up.
 func (w *historyWriter) add(r *storepb.HistoryRecord) error {
 	if r.UnixMs = w.b.cmd.TimeUnixMs; w.full() {
 		w.OverflowUnixMs = max(w.OverflowUnixMs, r.UnixMs)
-		return w.b.save(w.at, w.HistoryBudget)
+		return w.saveBudgets()
 	}
-	w.Records, w.Bytes = w.Records+1, w.Bytes+int64(historyKeyBytes+proto.Size(r))
-	return errors.Join(w.b.save(w.subKey("r", w.Records), r), w.b.save(w.at, w.HistoryBudget))
+	w.owner.Records, w.Bytes = w.owner.Records+1, w.Bytes+int64(historyKeyBytes+proto.Size(r))
+	return errors.Join(w.b.save(w.subKey("r", w.owner.Records), r), w.saveBudgets())
 }
 
 // skip notes that thinning has left a change out.
 func (w *historyWriter) skip() error {
 	w.SkippedUnixMs = max(w.SkippedUnixMs, w.b.cmd.TimeUnixMs)
-	return w.b.save(w.at, w.HistoryBudget)
+	return w.saveBudgets()
 }
 
 func (w *historyWriter) subKey(kind string, n uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(bytes.Clone(w.at), kind...), n)
 }
 
+// markKey returns the key which says that the user has changed an item since thinning began.
+func (w *historyWriter) markKey(item uint64) []byte {
+	if w.guest == 0 {
+		return w.subKey("m", item)
+	}
+	return binary.BigEndian.AppendUint64(w.subKey("m", item), w.guest)
+}
+
 // first reports whether this is an item's first change since thinning began, and remembers it.
 func (w *historyWriter) first(item uint64) (bool, error) {
-	if seen, err := has(w.b, w.subKey("m", item)); err != nil || seen || w.full() {
+	if seen, err := has(w.b, w.markKey(item)); err != nil || seen || w.full() {
 		return !seen, err
 	}
 	w.Bytes += historyKeyBytes
-	return true, w.b.Set(w.subKey("m", item), nil)
+	return true, w.b.Set(w.markKey(item), nil)
 }
 
 // noteDepartures records that messages are about to leave a mailbox.
@@ -157,7 +187,7 @@ func (w *historyWriter) wantsDeparture(e *storepb.Entry) (bool, error) {
 	if !w.Thinned || e.SaveDateUnixMs < w.ThinnedUnixMs {
 		return true, nil
 	}
-	if seen, err := has(w.b, w.subKey("m", e.Email)); err != nil || seen {
+	if seen, err := has(w.b, w.markKey(e.Email)); err != nil || seen {
 		return false, err
 	}
 	email := &storepb.Email{}

@@ -10,8 +10,9 @@ import (
 // historyBudgetKeyBytes is the length of a budget's key behind historyKey(): day, account and class.
 const historyBudgetKeyBytes = 4 + 8 + 4
 
-// History reads one class of an account's history, the oldest first. For each day it calls onDay,
-// and then onRecord for that day's records. Both may keep what they get.
+// History reads one class of an account's history, the oldest first. For each day it calls onDay with
+// the budgets of the owner and of each guest, and then onRecord for that day's records. Both may keep
+// what they get.
 func (v *View) History(a store.AccountID, class HistoryClass, onDay func(*storepb.HistoryBudget), onRecord func(*storepb.HistoryRecord)) error {
 	cr, err := v.Cluster()
 	if err != nil {
@@ -25,6 +26,12 @@ func (v *View) History(a store.AccountID, class HistoryClass, onDay func(*storep
 			continue
 		}
 		onDay(budget)
+		if err := eachNumbered(v, append(at, 'g'), 0, func(_ uint64, guest *storepb.HistoryBudget) (bool, error) {
+			onDay(guest)
+			return true, nil
+		}); err != nil {
+			return err
+		}
 		if err := eachNumbered(v, append(at, 'r'), 0, func(_ uint64, r *storepb.HistoryRecord) (bool, error) {
 			onRecord(r)
 			return true, nil
@@ -73,6 +80,7 @@ func (c *checker) history() error {
 				c.broken("the history budget %x is invalid or has expired", rest)
 			}
 			return true, c.exists(key(tabAccount, rest[4:12]), "a history belongs to account %x, which does not exist", rest[4:12])
+		case len(rest) == historyBudgetKeyBytes+1+8+8 && string(rest[:historyBudgetKeyBytes+1]) == of+"m": // a guest's mark
 		case len(rest) != historyBudgetKeyBytes+1+8 || string(rest[:historyBudgetKeyBytes]) != of:
 			c.broken("the history key %x has no budget", rest)
 		case rest[historyBudgetKeyBytes] == 'r' && (lastNumber(rest) > budget.Records || unmarshal(raw, &storepb.HistoryRecord{}) != nil):

@@ -127,6 +127,9 @@ func (b *batch) writeMemo(cr *storepb.ClusterRecord, c *storepb.MemoChange) erro
 	if c.Account != 0 {
 		b.touch(c.Account, uint64(store.Memos))
 	}
+	if c.Account != 0 && len(c.Key) == 0 {
+		b.m.db.acls.changed(kindOwner(c.Kind), b.pos.GetIndex())
+	}
 	if c.Kind == HashRequestMemo {
 		b.applied.HashRequested = true
 	}
@@ -243,6 +246,17 @@ func (v *View) EachMemo(a store.AccountID, kind string, prefix []byte, f func(ke
 			}
 		}
 		return f(append(bytes.Clone(prefix), rest...), m), nil
+	})
+}
+
+// AllMemos calls f for the memos of all kinds and accounts, including expired ones that are still stored.
+func (v *View) AllMemos(f func(a store.AccountID, kind, key string, m *storepb.Memo)) error {
+	return each(v, key(tabMemo), func(rest, raw []byte) (bool, error) {
+		kind, k, _ := strings.Cut(string(rest[8:]), "\x00")
+		m := &storepb.Memo{}
+		err := unmarshal(raw, m)
+		f(store.AccountID(binary.BigEndian.Uint64(rest)), kind, k, m)
+		return true, err
 	})
 }
 

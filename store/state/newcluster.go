@@ -78,7 +78,7 @@ func (m *Machine) GoOnAlone(s Survivor) error {
 			return err
 		}
 		if s.Promotion != nil {
-			return errors.Join(b.promote(s.Promotion), b.Delete(keyNeedsAll))
+			return errors.Join(b.promote(s.Promotion), b.pauseWebhooks(), b.Delete(keyNeedsAll))
 		}
 		return errors.Join(b.leaveGaps(gaps{}), b.pauseWebhooks(), b.noteAbsent(s.Server.Id), b.Delete(keyNeedsAll))
 	})

@@ -33,7 +33,7 @@ func (q *queueChange) obey(t *storepb.Target, m *storepb.QueueMessage) (p *store
 		}
 	}
 	if !ruled {
-		return q.placeUnruled(t, m)
+		return q.placeWithFallback(t, m)
 	}
 	if full, err := q.b.heldMailIsFull(q.cr, t.Account); err != nil {
 		return nil, 0, err
@@ -49,7 +49,7 @@ func (q *queueChange) obey(t *storepb.Target, m *storepb.QueueMessage) (p *store
 		if err := d.note("what the rules decided cannot be done: the message is kept"); err != nil {
 			return nil, 0, err
 		}
-		return q.placeUnruled(t, m)
+		return q.placeWithFallback(t, m)
 	}
 	if err := d.note(t.Ruling.Notes...); err != nil || rulingKind(t.Ruling) == store.RulingRefused {
 		p.Code = codeOf(store.ErrDenied)
@@ -65,6 +65,20 @@ func (q *queueChange) obey(t *storepb.Target, m *storepb.QueueMessage) (p *store
 	}
 	kept, err := d.keepUnstored()
 	return p, refs + kept, err
+}
+
+// placeWithFallback delivers to INBOX if the target's folder is gone or has no UIDs left. The Junk
+// folder is chosen from a local view, and for queued mail possibly days earlier. A list's archive
+// copy, which is exempt from rules, belongs only in its own folder.
+func (q *queueChange) placeWithFallback(t *storepb.Target, m *storepb.QueueMessage) (*storepb.PlacedMessage, uint32, error) {
+	p, refs, err := q.placeUnruled(t, m)
+	unusable := t.Mailbox != 0 && (p.GetCode() == codeOf(store.ErrNotFound) || p.GetCode() == codeOf(store.ErrTooLarge))
+	if !unusable || q.b.cmd.Version < store.FormatInboxFallback || rulingKind(t.Ruling) == store.RulingExempt {
+		return p, refs, err
+	}
+	t = proto.CloneOf(t)
+	t.Mailbox = 0
+	return q.placeUnruled(t, m)
 }
 
 func (q *queueChange) placeUnruled(t *storepb.Target, m *storepb.QueueMessage) (*storepb.PlacedMessage, uint32, error) {

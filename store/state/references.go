@@ -33,7 +33,7 @@ func (b *batch) detach(r *storepb.RemovedAccount) (err error) {
 	if err := errors.Join(b.detachFromAliases(r, m), b.detachFromCatchAlls(r, m)); err != nil {
 		return err
 	}
-	if r.Senders, err = b.removeSendAs(m.address); err != nil {
+	if r.Senders, err = b.removeSendAs(r.Account.Id, m.address); err != nil {
 		return err
 	}
 	r.Settings, err = b.removeFromSettings(m)
@@ -55,8 +55,8 @@ func (b *batch) attach(r *storepb.RemovedAccount, address string) (err error) {
 }
 
 // moveReferences gives the references that still name a renamed account its new address.
-func (b *batch) moveReferences(from, to string) error {
-	r := &storepb.RemovedAccount{Account: &storepb.Account{Address: from}}
+func (b *batch) moveReferences(account uint64, from, to string) error {
+	r := &storepb.RemovedAccount{Account: &storepb.Account{Id: account, Address: from}}
 	if err := b.detach(r); err != nil {
 		return err
 	}
@@ -241,12 +241,16 @@ func (b *batch) attachTarget(t *storepb.RemovedTarget, target string) error {
 	return b.saveAlias(a)
 }
 
-// removeSendAs removes an address from the send-as lists of other accounts, removed ones included. It
+// removeSendAs removes an account's address from the send-as lists of other accounts, removed ones included. It
 // returns the accounts that had it.
-func (b *batch) removeSendAs(address string) (senders []uint64, err error) {
+func (b *batch) removeSendAs(owner uint64, address string) (senders []uint64, err error) {
 	remove := func(a *storepb.Account) bool {
 		i := slices.Index(a.MaySendAs, address)
-		if i < 0 || a.Address == address {
+		own := a.Address == address
+		if b.cmd.Version >= store.FormatLifecycles { // a removed account can have the same address
+			own = a.Id == owner
+		}
+		if i < 0 || own {
 			return false
 		}
 		a.MaySendAs, senders = slices.Delete(a.MaySendAs, i, i+1), append(senders, a.Id)

@@ -4,19 +4,24 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// lastingMemos are the kinds of memos that come back with a removed account, in the order of their keys. They stay where they are, for they may be more than
-// a command can move. All others end with the removal: sessions, tokens, roles, and whatever is added without a thought of this. The list is a part of the
-// format of commands.
-var lastingMemos = []string{CalendarMemo, CalendarTrashMemo, VCardMemo, "correspondent", "fetch-ledger", "fetch-source", "fetch-version",
+// lastingMemos are the kinds of memos that come back with a removed account, in the order of their keys.
+// They stay where they are, because they may be more than a command can move. The list is part of the
+// command format. A test in ops/node checks it against the tables that are declared record.Undeleted.
+var lastingMemos = slices.Sorted(slices.Values(append([]string{"email-answer", "jmap-mdn-sent", "jmap-submission", "last-login", "merged", MemoNotMoved,
+	"quarantine-asked", "quarantine-told", "send-grant", "send-key", "sender-decision", "sent-copy", "sieve-answered", "sieve-duplicate", "sieve-forwarded"}, lastingMemosOfFormat9...)))
+
+// lastingMemosOfFormat9 replaces lastingMemos while nodes of that format may apply the same command.
+var lastingMemosOfFormat9 = []string{CalendarMemo, CalendarTrashMemo, VCardMemo, "correspondent", "fetch-ledger", "fetch-source", "fetch-version",
 	"jmap-address-book", "jmap-contact-card", "jmap-contacts", "jmap-identity", "jmap-label", "jmap-snooze", "ldap-profile", "oidc-binding", "profile",
 	"scim-profile", "scim-user", "second-factor", "second-factor-required", RulesMemo, "sieve-text", SuspensionMemo}
 
-// lastingMemosOfFormat8 replaces lastingMemos while nodes of that format may apply the same command.
+// lastingMemosOfFormat8 does the same for format 8.
 var lastingMemosOfFormat8 = []string{"correspondent", "jmap-address-book", "jmap-contact-card", "jmap-contacts", "jmap-identity", "second-factor", RulesMemo, "sieve-text"}
 
 // checkRemovalWork refuses to remove an account in one command if its mailboxes must be deleted first.
@@ -137,6 +142,8 @@ func (b *batch) dropPassingMemos(account uint64) error {
 		return err
 	} else if !current {
 		kinds = lastingMemosOfFormat8
+	} else if b.cmd.Version < store.FormatLifecycles {
+		kinds = lastingMemosOfFormat9
 	}
 	from := key(tabMemo, account)
 	end := after(from)

@@ -40,7 +40,7 @@ func (b *batch) renameAccount(a *storepb.Account, from string) (*storepb.Result,
 		b.moveCatchAlls(from, a.Address),
 		b.keepHoldsOf(a.Id, from, a.Address),
 		b.Set(key(tabAddress, a.Address), binary.BigEndian.AppendUint64([]byte{'a'}, a.Id)),
-		b.moveReferences(from, a.Address))
+		b.moveReferences(a.Id, from, a.Address))
 }
 
 // retargetedAliases are the aliases that mention an address, with another in its place. It stops when their size is over MaxWrittenBytes.

@@ -100,9 +100,15 @@ func (b *batch) restoreProperties(account, id uint64, d *storepb.Deletion) error
 	return b.restoreRights(account, id, d)
 }
 
-// formerGrantee is kindOf, but "" for an address that has become the owner's, or that of an account which was made after a moment.
+// formerGrantee is kindOf, but "" for an address that has become the owner's, or that of an account or group which was made after a moment.
 func (b *batch) formerGrantee(owner uint64, who string, unixMs int64) (string, error) {
 	kind, err := kindOf(b, who)
+	if err == nil && kind == whoGroup {
+		group := &storepb.Alias{}
+		if _, err := loadAlias(b, who, group); err != nil || group.CreatedUnixMs != 0 && group.CreatedUnixMs > unixMs {
+			return "", err
+		}
+	}
 	if err != nil || kind != whoAccount {
 		return kind, err
 	}

@@ -135,7 +135,7 @@ func TestAccountComesBackWithLastingMemosOnly(t *testing.T) {
 	}
 	b := newBench(t, "")
 	an := b.account("an@example.test")
-	kinds := append([]string{"admin-role", "push", "second-factor-tries", "sieve-answered", "web-session", "web-token"}, lastingMemos...)
+	kinds := append([]string{"admin-role", "push", "second-factor-tries", "sieve-failure", "web-session", "web-token"}, lastingMemos...)
 	for _, kind := range kinds {
 		b.do(&storepb.Command{Op: &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{{Account: an, Kind: kind}}}}})
 	}

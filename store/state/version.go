@@ -20,6 +20,9 @@ func Needs(c *storepb.Command) uint32 {
 	if c.GetRemoveAccount().GetStep() {
 		return store.FormatWorkLimits
 	}
+	if c.GetPutAlias().GetAlias().GetCreatedUnixMs() != 0 {
+		return store.FormatLifecycles
+	}
 	if c.Guest != 0 || hasGuardedEntry(c) || hasImportedUIDL(c) {
 		return store.FormatGuards
 	}

@@ -7885,7 +7885,8 @@ type Alias struct {
 	Targets       []string               `protobuf:"bytes,2,rep,name=targets,proto3" json:"targets,omitempty"`
 	Group         bool                   `protobuf:"varint,3,opt,name=group,proto3" json:"group,omitempty"`
 	Description   string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
-	Source        string                 `protobuf:"bytes,80,opt,name=source,proto3" json:"source,omitempty"`
+	Source        string                 `protobuf:"bytes,80,opt,name=source,proto3" json:"source,omitempty"`                                      // group: every member gets one; source (version 8): the directory that it comes from
+	CreatedUnixMs int64                  `protobuf:"varint,5,opt,name=created_unix_ms,json=createdUnixMs,proto3" json:"created_unix_ms,omitempty"` // version 10: of a group without a source; Apply sets it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7953,6 +7954,13 @@ func (x *Alias) GetSource() string {
 		return x.Source
 	}
 	return ""
+}
+
+func (x *Alias) GetCreatedUnixMs() int64 {
+	if x != nil {
+		return x.CreatedUnixMs
+	}
+	return 0
 }
 
 type MaildropLock struct {
@@ -14646,13 +14654,14 @@ const file_store_proto_rawDesc = "" +
 	"\x0fcreated_unix_ms\x18\x06 \x01(\x03R\rcreatedUnixMs\x12\x14\n" +
 	"\x05stamp\x18\x14 \x01(\tR\x05stamp\x12\x1f\n" +
 	"\vmust_change\x18\x15 \x01(\bR\n" +
-	"mustChange\"\x8b\x01\n" +
+	"mustChange\"\xb3\x01\n" +
 	"\x05Alias\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x18\n" +
 	"\atargets\x18\x02 \x03(\tR\atargets\x12\x14\n" +
 	"\x05group\x18\x03 \x01(\bR\x05group\x12 \n" +
 	"\vdescription\x18\x04 \x01(\tR\vdescription\x12\x16\n" +
-	"\x06source\x18P \x01(\tR\x06source\"`\n" +
+	"\x06source\x18P \x01(\tR\x06source\x12&\n" +
+	"\x0fcreated_unix_ms\x18\x05 \x01(\x03R\rcreatedUnixMs\"`\n" +
 	"\fMaildropLock\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\fR\vincarnation\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +

@@ -34,7 +34,10 @@ const (
 )
 
 // jobRecords holds a single record, under the empty key.
-var jobRecords = storerecord.Table[record]{Kind: "backup-jobs"}
+var jobRecords = storerecord.Declare[record]("backup-jobs", storerecord.OfSite, storerecord.Ledger)
+
+// Tables lists the tables of this package.
+var Tables = storerecord.Tables{jobRecords}
 
 // record is the memo.
 type record struct {

@@ -25,7 +25,10 @@ const (
 
 // challenges holds the key authorizations (RFC 8555 §8.1) of pending challenges, keyed by the
 // challenge type and by the token or name that the ACME server will ask for.
-var challenges = storerecord.Strings("acme-challenge", time.Hour)
+var challenges = storerecord.DeclareStrings("acme-challenge", storerecord.OfSite, storerecord.Transient).Expiring(time.Hour)
+
+// Tables lists the tables of this package.
+var Tables = storerecord.Tables{challenges, acmeRecords}
 
 func memoKey(kind, asked string) string { return kind + " " + asked }
 

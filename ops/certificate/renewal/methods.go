@@ -14,10 +14,10 @@ import (
 func (s *Service) Register(a *admin.Server) {
 	admin.Handle(a, "certificate.show", s.Show)
 	admin.Handle(a, "certificate.terms", s.Terms)
-	admin.Handle(a, "certificate.on", s.TurnOn)
-	admin.Handle(a, "certificate.renew", s.Renew)
-	admin.Handle(a, "certificate.retry", s.Retry)
-	admin.Handle(a, "certificate.new-key", s.NewKey)
+	admin.Handle(a, "certificate.on", unlessPaused(s, s.TurnOn))
+	admin.Handle(a, "certificate.renew", unlessPaused(s, s.Renew))
+	admin.Handle(a, "certificate.retry", unlessPaused(s, s.Retry))
+	admin.Handle(a, "certificate.new-key", unlessPaused(s, s.NewKey))
 	admin.Handle(a, "certificate.off", s.TurnOff)
 	a.Describe([]admin.Method{
 		{Name: "certificate.show", Summary: "Show the TLS certificate for clients and its renewal status", Effect: admin.Reads, Who: admin.SiteAdmins},

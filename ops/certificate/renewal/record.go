@@ -19,7 +19,7 @@ const (
 )
 
 // acmeRecords holds a single record, under the empty key.
-var acmeRecords = storerecord.Table[record]{Kind: "acme"}
+var acmeRecords = storerecord.Declare[record]("acme", storerecord.OfSite, storerecord.Ledger)
 
 // record is the memo. The limits on names, causes, roots and the chain keep it within a memo's size.
 type record struct {

@@ -21,7 +21,10 @@ const (
 	readEvery = 500 * time.Millisecond
 )
 
-var uploads = record.Table[upload]{Kind: "tls-upload"}
+var uploads = record.Declare[upload]("tls-upload", record.OfSite, record.Ledger)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{uploads}
 
 // upload is the stored record.
 type upload struct {

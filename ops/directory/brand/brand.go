@@ -1,6 +1,7 @@
 package brand
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"unicode"
@@ -12,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/scope"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -24,14 +26,18 @@ type stored struct {
 	Created int64 `json:"created"`
 }
 
-var brands = record.Table[stored]{Kind: "domain-brand"}
+var brands = record.Declare[stored]("domain-brand", record.OfDomain, record.Policy)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{brands}
 
 // Register serves the methods domain.brand.*.
 func Register(server *admin.Server, s record.Store) {
-	server.Describe([]admin.Method{
-		{Name: "domain.brand.show", Summary: "Show a domain's display name and logo", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "domain"},
-		{Name: "domain.brand.set", Summary: "Change a domain's display name or logo", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "domain", Logged: "name remove_logo"},
-	}...)
+	server.DescribeResource(Resource)
+	admin.Handle(server, "domain.brand.list", func(ctx context.Context, _ admin.Empty) ([]listed, error) { return list(ctx, s) })
+	admin.Handle(server, "domain.brand.remove", func(ctx context.Context, r admin.BrandRequest) (admin.Empty, error) {
+		return admin.Empty{}, set(ctx, s, admin.BrandRequest{Domain: r.Domain, Name: new(""), RemoveLogo: true})
+	})
 	admin.Handle(server, "domain.brand.show", func(ctx context.Context, r admin.BrandRequest) (admin.Brand, error) {
 		v, err := record.Latest(ctx, s)
 		if err != nil {
@@ -46,8 +52,34 @@ func Register(server *admin.Server, s record.Store) {
 	})
 }
 
+// listed is an element of the answer of "domain.brand.list".
+type listed struct {
+	Domain string `json:"domain"`
+	admin.Brand
+}
+
+func isEmpty(b admin.Brand) bool { return b.Name == "" && len(b.Logo) == 0 }
+
+func list(ctx context.Context, s record.Store) ([]listed, error) {
+	v, err := record.Latest(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	all := []listed{}
+	domains, err := v.Domains()
+	for _, d := range domains {
+		if row, err := rowOf(v, d); err != nil {
+			return nil, err
+		} else if !isEmpty(row.Value.Brand) && admin.CallerOf(ctx).Manages(d.Name) {
+			all = append(all, listed{d.Name, row.Value.Brand})
+		}
+	}
+	return all, err
+}
+
 func set(ctx context.Context, s record.Store, r admin.BrandRequest) error {
-	name, err := cleanName(r.Name)
+	name, err := cleanName(*cmp.Or(r.Name, new("")))
 	if err != nil {
 		return err
 	}
@@ -70,11 +102,8 @@ func set(ctx context.Context, s record.Store, r admin.BrandRequest) error {
 	return err
 }
 
-func cleanName(given *string) (string, error) {
-	if given == nil {
-		return "", nil
-	}
-	name := norm.NFC.String(strings.TrimSpace(*given))
+func cleanName(given string) (string, error) {
+	name := norm.NFC.String(strings.TrimSpace(given))
 	hidden := func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) }
 	if utf8.RuneCountInString(name) > maxNameRunes || strings.ContainsFunc(name, hidden) {
 		return "", i18n.Errorf(store.ErrInvalid, "brand.invalid-name", "the display name must be one line of at most %d characters", maxNameRunes)
@@ -100,9 +129,5 @@ func rowOf(v *state.View, d *storepb.Domain) (record.Row[stored], error) {
 
 // Forget deletes the record of a removed domain, if it has one.
 func Forget(ctx context.Context, s record.Store, domain string) error {
-	row, err := brands.Local(s, record.Site, domain)
-	if err == nil && row.Exists() {
-		_, err = record.Commit(ctx, s, brands.Delete(record.Site, domain).IfRevision(row.Revision))
-	}
-	return err
+	return Tables.Forget(ctx, s, scope.Domain(domain))
 }

@@ -70,6 +70,9 @@ func convertLogo(upload []byte) ([]byte, error) {
 func shrink(picture image.Image) image.Image {
 	from := picture.Bounds()
 	scale := min(1, logoWidth/float64(from.Dx()), logoHeight/float64(from.Dy()))
+	if _, exact := picture.(*image.NRGBA); exact && scale == 1 {
+		return picture // averaging rounds translucent pixels, so an exported logo would change with each import
+	}
 	width, height := max(1, int(float64(from.Dx())*scale+0.5)), max(1, int(float64(from.Dy())*scale+0.5))
 	out := image.NewNRGBA(image.Rect(0, 0, width, height))
 	for y := range height {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
-	"github.com/quorumail/quorumail/ops/internal/profile"
+	"github.com/quorumail/quorumail/ops/internal/people/profile"
 )
 
 func profileAttributes() (names []string) {

@@ -57,6 +57,7 @@ type Person struct {
 type Group struct {
 	Entry
 	Members []string // DNs, or login names
+	ID      string   // outlives renames; any bytes, and "" if the entry has none
 
 	sid string
 }
@@ -109,7 +110,8 @@ func failedAt(e *ldap.Entry, when string) bool {
 
 func (s Schema) group(e *ldap.Entry) Group {
 	_, sid := first(e, []string{objectSID})
-	return Group{Entry: s.entry(e), Members: values(e, s.Members...), sid: sid}
+	_, id := first(e, s.ID)
+	return Group{Entry: s.entry(e), Members: values(e, s.Members...), ID: id, sid: sid}
 }
 
 // entry reads addresses in both notations: plain, and with a type as in proxyAddresses, where "SMTP:" in capitals marks the main one.

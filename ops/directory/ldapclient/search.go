@@ -100,7 +100,7 @@ func (c *Client) people(ctx context.Context, l *conn, filter string) (list []Per
 
 func (c *Client) groups(ctx context.Context, l *conn) ([]Group, error) {
 	s := c.cfg.Schema
-	attributes := slices.Concat(s.Mail, s.Aliases, s.Name, s.Members)
+	attributes := slices.Concat(s.ID, s.Mail, s.Aliases, s.Name, s.Members)
 	if s.ActiveDirectory {
 		attributes = append(attributes, objectSID)
 	}

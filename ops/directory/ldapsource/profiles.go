@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
-	"github.com/quorumail/quorumail/ops/internal/profile"
+	"github.com/quorumail/quorumail/ops/internal/people/profile"
 	"github.com/quorumail/quorumail/store"
 	storerecord "github.com/quorumail/quorumail/store/record"
 )

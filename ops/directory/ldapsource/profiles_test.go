@@ -3,7 +3,7 @@ package ldapsource
 import (
 	"testing"
 
-	"github.com/quorumail/quorumail/ops/internal/profile"
+	"github.com/quorumail/quorumail/ops/internal/people/profile"
 )
 
 func TestSyncCopiesDirectoryFields(t *testing.T) {

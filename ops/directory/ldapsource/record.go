@@ -6,7 +6,9 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/directory/internal/loginname"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/protocol/web/oidc"
 	"github.com/quorumail/quorumail/store"
 	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
@@ -15,12 +17,15 @@ import (
 
 var (
 	// directories and outcomes hold each directory's settings and last sync result under its name.
-	directories = storerecord.Table[record]{Kind: "ldap-directory"}
-	outcomes    = storerecord.Table[outcome]{Kind: "ldap-outcome"}
+	directories = storerecord.Declare[record]("ldap-directory", storerecord.OfSite, storerecord.Ledger)
+	outcomes    = storerecord.Declare[outcome]("ldap-outcome", storerecord.OfSite, storerecord.Transient)
 	// cachedPasswords and histories hold one encrypted value per account, under the empty key.
-	cachedPasswords = storerecord.Strings("ldap-password", 0)
-	histories       = storerecord.Strings("ldap-password-history", keepHistory)
+	cachedPasswords = storerecord.DeclareStrings("ldap-password", storerecord.OfAccount, storerecord.Transient)
+	histories       = storerecord.DeclareStrings("ldap-password-history", storerecord.OfAccount, storerecord.Transient).Expiring(keepHistory)
 )
+
+// Tables lists the tables of this package.
+var Tables = storerecord.Tables{directories, outcomes, cachedPasswords, histories, groupEntries, loginname.Table}
 
 // record is a directory as it is stored.
 type record struct {
@@ -81,6 +86,11 @@ func (s *Service) propose(ctx context.Context, commands ...*storepb.Command) err
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	for _, c := range commands {
+		if put := c.GetPutAccount(); put.GetRename() {
+			if err := oidc.LeaveAddress(ctx, s.cfg.Store, store.AccountID(put.Account.Id), s.cfg.Now()); err != nil {
+				return err
+			}
+		}
 		if _, err := s.cfg.Store.Propose(ctx, func(cmd *storepb.Command) { cmd.Op = c.Op }); err != nil {
 			return err
 		}

@@ -28,9 +28,10 @@ type Store interface {
 	storerecord.Store
 }
 
-// Config says how a Service works. All fields are required.
+// Config says how a Service works. All fields but Tables are required.
 type Config struct {
 	Store          Store
+	Tables         storerecord.Tables // whose records end with their group; nil: none
 	Sealer         *seal.Sealer
 	Leads          func() bool          // whether this node is the one that syncs
 	RememberLogins func() time.Duration // how long a node may note in memory that a password was right

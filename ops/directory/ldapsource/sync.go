@@ -137,6 +137,9 @@ func (s *Service) read(ctx context.Context, src *source) (site reconcile.Site, l
 
 // apply takes the steps of a plan. It stops after a phase in which one met somebody else's change, for the later ones rest on it.
 func (s *Service) apply(ctx context.Context, src *source, plan reconcile.Plan, report *admin.SyncReport) (raced bool, _ error) {
+	if err := s.saveGroupEntries(ctx, plan.GroupEntries); err != nil {
+		return false, err
+	}
 	for _, phase := range plan.Phases {
 		refusals, err := s.takeSteps(ctx, src, phase)
 		if err != nil {

@@ -49,6 +49,7 @@ func (p *planner) wantAliases(wanted map[string]*storepb.Alias, dn, target strin
 }
 
 func (p *planner) wantGroups(wanted map[string]*storepb.Alias, listing ldapclient.Listing) {
+	p.GroupEntries = map[string]string{}
 	membership, accounts := listing.Membership(), map[string]string{}
 	for _, one := range p.people {
 		accounts[one.DN] = one.account.GetAddress()
@@ -76,6 +77,9 @@ func (p *planner) wantGroups(wanted map[string]*storepb.Alias, listing ldapclien
 		}
 		wanted[address] = &storepb.Alias{Address: address, Source: p.Directory, Group: true, Description: displayName(g.Name), Targets: targets}
 		p.wantAliases(wanted, g.DN, address, all)
+		if g.ID != "" {
+			p.GroupEntries[address] = g.ID
+		}
 	}
 }
 

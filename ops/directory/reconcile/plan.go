@@ -34,6 +34,8 @@ type Plan struct {
 	// LoginNames maps the login names that are not addresses to the IDs of their entries, or to ""
 	// if several users have the name.
 	LoginNames map[string]string
+	// GroupEntries maps the addresses of groups to the IDs of their entries, where they have one.
+	GroupEntries map[string]string
 }
 
 // Step is one change, made by commands in their order. Of each command only Op is set.

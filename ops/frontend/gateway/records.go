@@ -35,10 +35,13 @@ const (
 
 var (
 	// registrations are keyed by the fingerprint of the front end's key.
-	registrations = record.Table[registration]{Kind: "frontend", TTL: forgetAfter}
+	registrations = record.Declare[registration]("frontend", record.OfSite, record.Ledger).Expiring(forgetAfter)
 	// invites are keyed by the hash of the token's secret.
-	invites = record.Table[struct{}]{Kind: "frontend-invite"}
+	invites = record.Declare[struct{}]("frontend-invite", record.OfSite, record.Transient)
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{registrations, invites}
 
 // MemoKinds returns the kinds of the memos that admit front ends: their keys and their invites.
 func MemoKinds() []string { return []string{registrations.Kind, invites.Kind} }

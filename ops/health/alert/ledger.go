@@ -11,10 +11,13 @@ import (
 )
 
 var (
-	ledgers = record.Table[ledger]{Kind: "alerts"}
+	ledgers = record.Declare[ledger]("alerts", record.OfSite, record.Ledger)
 	// webhooks has one record, the encrypted URL. It shares its kind with the ledgers.
-	webhooks = record.Strings(ledgers.Kind, 0)
+	webhooks = ledgers.Undecoded()
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{ledgers}
 
 const (
 	// The keys of the records.

@@ -23,10 +23,13 @@ const (
 
 var (
 	// latestBackups has one record, with an empty key.
-	latestBackups = record.Table[health.Backups]{Kind: "backups"}
+	latestBackups = record.Declare[health.Backups]("backups", record.OfSite, record.Ledger)
 	// madeBackups has an empty record for each backup of this cluster, by the time it was taken.
-	madeBackups = record.Strings(latestBackups.Kind, 60*24*time.Hour)
+	madeBackups = latestBackups.Undecoded().Expiring(60 * 24 * time.Hour)
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{latestBackups}
 
 // RecordBackup has the cluster remember a backup that was made or verified, unless it knows of a newer one. store.ErrInvalid. store.ErrNotFound
 // for the verification of one whose making was not recorded: it may be another cluster's. With b.Failure, it records

@@ -63,7 +63,10 @@ const (
 )
 
 // sentReports has an empty record for each report that was sent, by the date of its Monday.
-var sentReports = record.Strings("weekly", tallyKeep)
+var sentReports = record.DeclareStrings("weekly", record.OfSite, record.Transient).Expiring(tallyKeep)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{sentReports, tallyTable}
 
 // New makes one.
 func New(cfg Config) *Reporter { return &Reporter{cfg: cfg} }
@@ -167,7 +170,7 @@ func (r *Reporter) sendIfDue(ctx context.Context) error {
 	day := midnight(r.now().Add(-sendAt))
 	monday := day.AddDate(0, 0, -(int(day.Weekday())+6)%7)
 	sent, err := sentReports.Local(r.cfg.Store, record.Site, monday.Format(time.DateOnly))
-	if err != nil || sent.Exists() || !config.HealthWeeklyReport.From(r.cfg.Lookup) {
+	if err != nil || sent.Exists() || !config.HealthWeeklyReport.From(r.cfg.Lookup) || Job.CheckLocal(r.cfg.Store) != nil {
 		return err
 	}
 	w, err := r.sum(monday.AddDate(0, 0, -7), monday)

@@ -17,7 +17,7 @@ const (
 	maxSpans = 1000
 )
 
-var tallyTable = record.Table[tally]{Kind: "tally", TTL: tallyKeep}
+var tallyTable = record.Declare[tally]("tally", record.OfSite, record.Transient).Expiring(tallyKeep)
 
 // tally is what one process saw on one day.
 type tally struct {

@@ -3,6 +3,7 @@ package peercall
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -17,8 +18,11 @@ const timeout = 3 * time.Second
 type Nodes struct {
 	List func() []cluster.Server
 	Name func(cluster.ServerID) string
-	Call func(ctx context.Context, to cluster.ServerID, method string, req []byte) ([]byte, error)
+	Call Func
 }
+
+// Func is cluster.Node.Call.
+type Func = func(ctx context.Context, to cluster.ServerID, method string, req []byte) ([]byte, error)
 
 // Missing names the nodes that gave no answer.
 type Missing struct {
@@ -34,7 +38,7 @@ func AskAll[Res any](ctx context.Context, nodes Nodes, method string, req any) (
 	var calls sync.WaitGroup
 	for _, node := range nodes.List() {
 		calls.Go(func() {
-			res, err := ask[Res](ctx, nodes, node.ID, method, req)
+			res, err := Ask[Res](ctx, nodes.Call, node.ID, method, req)
 			mu.Lock()
 			defer mu.Unlock()
 			switch {
@@ -53,10 +57,11 @@ func AskAll[Res any](ctx context.Context, nodes Nodes, method string, req any) (
 	return answers, missing
 }
 
-func ask[Res any](ctx context.Context, nodes Nodes, id cluster.ServerID, method string, req any) (res Res, err error) {
+// Ask calls one node.
+func Ask[Res any](ctx context.Context, call Func, id cluster.ServerID, method string, req any) (res Res, err error) {
 	raw, err := json.Marshal(req)
 	if err == nil {
-		raw, err = nodes.Call(ctx, id, method, raw)
+		raw, err = call(ctx, id, method, raw)
 	}
 	if err == nil {
 		err = json.Unmarshal(raw, &res)
@@ -66,11 +71,20 @@ func ask[Res any](ctx context.Context, nodes Nodes, id cluster.ServerID, method 
 
 // Handler adapts a function to cluster.Node.Handle.
 func Handler[Req, Res any](answer func(Req) Res) func(context.Context, cluster.ServerID, []byte) ([]byte, error) {
-	return func(_ context.Context, _ cluster.ServerID, raw []byte) ([]byte, error) {
+	return Serve(func(_ context.Context, req Req) (Res, error) { return answer(req), nil })
+}
+
+// Serve is Handler for a function that can fail.
+func Serve[Req, Res any](answer func(context.Context, Req) (Res, error)) func(context.Context, cluster.ServerID, []byte) ([]byte, error) {
+	return func(ctx context.Context, _ cluster.ServerID, raw []byte) ([]byte, error) {
 		var req Req
 		if err := json.Unmarshal(raw, &req); err != nil {
+			return nil, fmt.Errorf("decode the request: %w", err)
+		}
+		res, err := answer(ctx, req)
+		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(answer(req))
+		return json.Marshal(res)
 	}
 }

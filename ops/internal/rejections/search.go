@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/monitoring/tracefilter"
 	"github.com/quorumail/quorumail/ops/internal/peercall"
-	"github.com/quorumail/quorumail/ops/internal/tracefilter"
 )
 
 // Method is the call between nodes that Log.Search answers.

@@ -42,6 +42,8 @@ type Config struct {
 	Invite func(ctx context.Context, validMinutes int) (token string, hash [32]byte, err error)
 	// RequireAgreement fails unless all voters have the same state. Nil: an upgrade is finished without that.
 	RequireAgreement func(ctx context.Context) error
+	// Upgraded does the work that has waited for the new format. It may be nil.
+	Upgraded func(ctx context.Context) error
 	// InviteAs is Invite for any role. Without it, only store nodes can be replaced.
 	InviteAs func(ctx context.Context, validMinutes int, role store.Role) (token string, hash [32]byte, err error)
 	Logger   *slog.Logger

@@ -111,6 +111,11 @@ func (s *Service) FinishUpgrade(ctx context.Context, _ admin.Empty) (admin.Upgra
 		return u, errors.Join(raiseErr, err)
 	}
 	s.cfg.Logger.Info("finished the upgrade: older versions can no longer join the cluster", "version", u.ClusterVersion)
+	if s.cfg.Upgraded != nil {
+		if err := s.cfg.Upgraded(ctx); err != nil {
+			s.cfg.Logger.Warn("failed to clean up after the upgrade, the leader will retry", "err", err)
+		}
+	}
 	return u, nil
 }
 

@@ -23,7 +23,10 @@ const (
 )
 
 // changeCounts has a user's number of changes, by day.
-var changeCounts = record.Table[int]{Kind: "fetch-changes", TTL: 24 * time.Hour}
+var changeCounts = record.Declare[int]("fetch-changes", record.OfAccount, record.Transient).Expiring(24 * time.Hour)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{changeCounts, entries, versions, sources, statuses}
 
 type userRequest struct {
 	AccountID string `json:"accountId"`

@@ -45,11 +45,11 @@ type entry struct {
 }
 
 // entries has the source's id, a digit, and the hash of the message's name as its key.
-var entries = record.Table[entry]{Kind: "fetch-ledger",
-	Encode: func(e entry) ([]byte, error) {
+var entries = record.Declare[entry]("fetch-ledger", record.OfAccount, record.Ledger).Encoded(
+	func(e entry) ([]byte, error) {
 		return binary.AppendVarint(binary.AppendVarint(e.digest[:], e.missingSince), e.oversizeAt), nil
 	},
-	Decode: func(raw []byte) (e entry, _ error) {
+	func(raw []byte) (e entry, _ error) {
 		if len(raw) <= len(e.digest) {
 			return e, errors.New("it is too short")
 		}
@@ -58,7 +58,7 @@ var entries = record.Table[entry]{Kind: "fetch-ledger",
 		e.missingSince, n = binary.Varint(raw)
 		e.oversizeAt, _ = binary.Varint(raw[max(n, 0):])
 		return e, nil
-	}}
+	})
 
 // ledger is a run's copy of the entries of a source.
 type ledger struct {
@@ -73,7 +73,7 @@ type ledger struct {
 }
 
 // versions has one record for each source id, with a random text that identifies the last write.
-var versions = record.Strings("fetch-version", 0)
+var versions = record.DeclareStrings("fetch-version", record.OfAccount, record.Ledger)
 
 func loadLedger(v *state.View, src record.Row[source]) (*ledger, error) {
 	a, err := v.Account(src.Account)

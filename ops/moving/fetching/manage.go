@@ -87,6 +87,8 @@ func (s *Service) checkUsable(v *state.View, account store.AccountID) (address s
 		err = i18n.Errorf(store.ErrInvalid, "fetch.disabled", "fetching is turned off: a site administrator can turn it on with the setting fetch.enabled")
 	case a.Suspended || domainSuspended:
 		err = i18n.Errorf(store.ErrInvalid, "fetch.suspended", "the account or its domain is suspended")
+	case err == nil:
+		err = Job.Check(v)
 	}
 	return a.Address, err
 }

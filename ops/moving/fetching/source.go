@@ -66,8 +66,8 @@ type status struct {
 }
 
 var (
-	sources  = record.Table[source]{Kind: "fetch-source"}
-	statuses = record.Table[status]{Kind: "fetch-status"}
+	sources  = record.Declare[source]("fetch-source", record.OfAccount, record.UserData|record.Secured)
+	statuses = record.Declare[status]("fetch-status", record.OfAccountInKey, record.Transient)
 )
 
 func statusKey(account store.AccountID, id string) string { return fmt.Sprintf("%d/%s", account, id) }

@@ -15,10 +15,13 @@ import (
 const keepFor = 90 * 24 * time.Hour
 
 var (
-	jobs     = record.Table[job]{Kind: "migration", TTL: keepFor}
-	queue    = record.Strings("migration-queue", keepFor)
-	problems = record.Table[[]admin.MigrationProblem]{Kind: "migration-problems", TTL: keepFor}
+	jobs     = record.Declare[job]("migration", record.OfAccountInKey, record.Ledger).Expiring(keepFor)
+	queue    = record.DeclareStrings("migration-queue", record.OfAccountInKey, record.Ledger).Expiring(keepFor)
+	problems = record.Declare[[]admin.MigrationProblem]("migration-problems", record.OfAccountInKey, record.Ledger).Expiring(keepFor)
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{jobs, queue, problems}
 
 // job is the stored migration of one account.
 type job struct {

@@ -60,6 +60,9 @@ func (s *Service) listProblems(ctx context.Context, r admin.MigrationID) (out []
 
 // start queues all accounts of a request, or none. It replaces their earlier migrations.
 func (s *Service) start(ctx context.Context, r admin.MigrationRequest) (none admin.Empty, err error) {
+	if err := Job.CheckLocal(s.cfg.Store); err != nil {
+		return admin.Empty{}, err
+	}
 	return none, s.transact(ctx, func(v *state.View) (changes []record.Change, err error) {
 		all, err := plan(v, r)
 		if err != nil {
@@ -125,6 +128,9 @@ func (s *Service) enqueue(row record.Row[job]) []record.Change {
 
 // runAgain leaves alone the migrations that are active, so that a repeated request is harmless.
 func (s *Service) runAgain(ctx context.Context, r admin.MigrationRunRequest) (admin.Empty, error) {
+	if err := Job.CheckLocal(s.cfg.Store); err != nil {
+		return admin.Empty{}, err
+	}
 	return s.changeEach(ctx, r.MigrationSelection, func(v *state.View, row record.Row[job]) ([]record.Change, error) {
 		switch {
 		case row.Value.active():

@@ -18,9 +18,11 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pause"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/membership/succession"
 	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/ops/node/internal/outside"
 	"github.com/quorumail/quorumail/ops/node/internal/statecheck"
 	"github.com/quorumail/quorumail/ops/node/machine"
 	"github.com/quorumail/quorumail/ops/seal"
@@ -346,9 +348,13 @@ func (r *Recovery) takeState(ctx context.Context, cfg *config.Config, log *slog.
 			return pos, err
 		}
 	}
+	if err := pause.Inherited(s.machine, outside.Jobs()); err != nil { // recoveryFile still keeps the node from starting
+		return pos, err
+	}
 	v = s.machine.View()
 	defer v.Close()
 	r.remains = Remains{Nodes: append([]string{}, r.FormerNodes...)}
+	r.remains.readPaused(v)
 	if err = r.remains.read(v); err == nil && r.Promotion != nil {
 		err = r.completeReport(cfg, v)
 	}

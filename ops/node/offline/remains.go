@@ -3,8 +3,10 @@ package offline
 import (
 	"slices"
 
+	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup/jobs"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
+	"github.com/quorumail/quorumail/ops/node/internal/outside"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -20,7 +22,12 @@ type Remains struct {
 	Nodes           []string `json:"former_nodes"`
 	FrontEnds       []string `json:"former_frontends"`
 	TierLocation    string   `json:"read_only_tier,omitempty"` // the former cluster's object store
+
+	PausedJobs []admin.PausedJob `json:"paused_jobs"`
 }
+
+// readPaused needs the state with which the new cluster starts.
+func (r *Remains) readPaused(v *state.View) { r.PausedJobs = outside.Paused(v, outside.Jobs()) }
 
 // readNodes needs the state of the former cluster, because the new one has forgotten its members.
 func (r *Remains) readNodes(v *state.View) error {
@@ -33,7 +40,7 @@ func (r *Remains) readNodes(v *state.View) error {
 	return err
 }
 
-// read fills in everything except Nodes from the state of the new cluster.
+// read fills in everything except Nodes and PausedJobs from the state of the new cluster.
 func (r *Remains) read(v *state.View) error {
 	record, err := v.Cluster()
 	if err != nil {

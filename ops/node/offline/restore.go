@@ -18,11 +18,12 @@ import (
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapsource"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
-	"github.com/quorumail/quorumail/ops/internal/oidcadmin"
-	"github.com/quorumail/quorumail/ops/internal/webhook"
+	"github.com/quorumail/quorumail/ops/internal/applications/webhook"
+	"github.com/quorumail/quorumail/ops/internal/people/oidcadmin"
 	"github.com/quorumail/quorumail/ops/nameserver"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
+	"github.com/quorumail/quorumail/ops/node/internal/outside"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/ops/tier"
 	"github.com/quorumail/quorumail/store/durable"
@@ -119,6 +120,7 @@ func fill(cfg *config.Config, from Restorer, key *seal.Key, log *slog.Logger) (r
 	m, err := from.Reporting(&access)(backup.Target{StateDir: filepath.Join(cfg.DataDir, "state"), BlobDir: identity.Bodies(cfg.DataDir),
 		CacheBytes: cfg.Limits.Cache.Of(config.AvailableMemory()), ClusterID: identity.RandomHex(16), DropSecrets: clusterSecrets, Logger: log,
 		DropMemos: append(accesspath.EndedByRestore(), gateway.MemoKinds()...), LookAtFormer: r.readNodes,
+		Pause: outside.Jobs(), LookAtNew: func(v *state.View) error { r.readPaused(v); return nil },
 		Look: func(v *state.View) error {
 			lost, err := lostSecrets(v, key)
 			r.LostSecrets = append([]string{}, lost...)

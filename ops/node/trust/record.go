@@ -19,7 +19,10 @@ const (
 	sealName  = "trust/ca.key"
 )
 
-var rotations = record.Table[rotation]{Kind: "trust"}
+var rotations = record.Declare[rotation]("trust", record.OfSite, record.Ledger)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{rotations}
 
 // rotation is the stored state of the CA. It does not exist before the first rotation.
 type rotation struct {

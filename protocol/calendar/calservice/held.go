@@ -14,8 +14,8 @@ func (tx *Tx) discard(old stored, calendarName string) error {
 		return err
 	}
 	title := plaintext.Truncate(old.object.Main().Text("SUMMARY"), MaxNameBytes)
-	return tx.db.Discard(old.Calendar.Owner, calstore.TrashItem{Kind: calstore.TrashCalendar, Collection: old.Calendar.ID, CollectionName: calendarName,
-		Name: old.Name, Title: title, DeletedAt: tx.now, Data: text})
+	return tx.db.DiscardBy(old.Calendar.Owner, idOf(tx.Account), calstore.TrashItem{Kind: calstore.TrashCalendar, Collection: old.Calendar.ID,
+		CollectionName: calendarName, Name: old.Name, Title: title, DeletedAt: tx.now, Data: text})
 }
 
 // keepIfHeld discards a copy of an object that is about to be overwritten or dropped, if its owner is

@@ -101,13 +101,14 @@ func (h *Home) replyMessage(who *Party, o *calendar.Object, items []*calendar.Co
 	return h.asMessage(message, "REPLY")
 }
 
-// send puts a message into the outbox. The user submits it, unless it names another account.
+// send puts a message into the user's outbox. The user submits it, unless it names another account.
 func (tx *Tx) send(m calstore.Message, text *calendar.Object, to []string, applied bool) error {
 	if len(to) == 0 {
 		return nil
 	}
 	m.Account, m.To, m.Applied, m.Created, m.Data = cmp.Or(m.Account, idOf(tx.Account)), to, applied, tx.now, text.Encode()
-	if full, err := tx.db.IsOutboxFull(m.Account); full || err != nil {
+	m.CausedBy = idOf(tx.Account)
+	if full, err := tx.db.IsOutboxFull(m.CausedBy); full || err != nil {
 		return cmp.Or(err, i18n.Errorf(store.ErrUnavailable, "calendar.outbox-full", "too many invitations are waiting to be sent; try again later"))
 	}
 	return tx.db.Send(m)

@@ -94,16 +94,9 @@ func (g *organizing) getsMail(who *Party, n *notice) bool {
 	return !g.opts.Silent && (g.forced[who] || n.isNotable && !g.isOver)
 }
 
-// silentQuotaPercent is up to where a change that sends no mail may fill a colleague's quota. The
-// sending limits do not apply to such a change, and it must not keep the colleague's mail out.
-const silentQuotaPercent = 90
-
 func (g *organizing) informColleague(who *Party, n *notice, notable bool) error {
-	percent, getsMail := int64(silentQuotaPercent), g.getsMail(who, n)
-	if getsMail {
-		percent = 100
-	}
-	err := g.withinShareOfQuota(who.Account, percent, func() error { return g.deliver(who, n, notable) })
+	getsMail := g.getsMail(who, n)
+	err := g.withinQuota(who.Account, func() error { return g.deliver(who, n, notable) })
 	if getsMail && err == nil {
 		n.local = append(n.local, who.Address)
 	} else if getsMail && !errors.Is(err, store.ErrDenied) { // the mail must not claim that the calendar has the change

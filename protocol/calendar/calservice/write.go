@@ -8,6 +8,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/calstore"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -23,7 +24,7 @@ func (tx *Tx) write(owner *Party, old stored, at calstore.Location, o *calendar.
 	}
 	e := Entry{Name: at.Name, ID: calstore.NewID(), UID: o.UID, Type: o.Type, Start: span.Start, End: span.End, Scheduled: kept.Scheduled}
 	if old.entry == nil {
-		err = tx.checkCount(at.Calendar.Owner)
+		err = tx.checkCount(owner.Account)
 	} else {
 		e.ID, e.Created, kept.Flags = old.entry.ID, old.entry.Created, kept.Flags|old.entry.Flags
 		if old.Location != at {
@@ -34,11 +35,21 @@ func (tx *Tx) write(owner *Party, old stored, at calstore.Location, o *calendar.
 	return e, cmp.Or(err, tx.db.Put(at.Calendar, e, text))
 }
 
-func (tx *Tx) checkCount(a store.AccountID) error {
-	if n, err := tx.db.AccountCount(a); err != nil || n < MaxObjects {
+// percentOfLimits returns up to where the user may fill an account. Guests and organizers must not keep
+// out the owner's own events and mail. A shared account has no user who needs a reserve.
+func (tx *Tx) percentOfLimits(a *storepb.Account) int64 {
+	if idOf(a) == idOf(tx.Account) || a.GetShared() != "" {
+		return 100
+	}
+	return state.GuestPercent
+}
+
+func (tx *Tx) checkCount(a *storepb.Account) error {
+	limit := MaxObjects * int(tx.percentOfLimits(a)) / 100
+	if n, err := tx.db.AccountCount(idOf(a)); err != nil || n < limit {
 		return err
 	}
-	return i18n.Errorf(store.ErrOverQuota, "calendar.too-many-objects", "an account can have at most %d events and tasks", MaxObjects)
+	return i18n.Errorf(store.ErrOverQuota, "calendar.too-many-objects", "an account can have at most %d events and tasks", limit)
 }
 
 // flagsOf returns the flags of an object. If it is an invitation, they include ofInvitation.
@@ -76,12 +87,9 @@ func isPrivate(item *calendar.Component) bool {
 const quotaSlackBytes = 256
 
 // withinQuota calls f. It takes back the writes if f fails, or adds to an account beyond its quota.
+// Only small additions of other users can take from the owner's reserve.
 func (tx *Tx) withinQuota(a *storepb.Account, f func() error) error {
-	return tx.withinShareOfQuota(a, 100, f)
-}
-
-// withinShareOfQuota is withinQuota with a lower limit for all but small additions.
-func (tx *Tx) withinShareOfQuota(a *storepb.Account, percent int64, f func() error) error {
+	percent := tx.percentOfLimits(a)
 	return tx.db.Atomically(func() error {
 		before := tx.db.Growth(idOf(a))
 		err := cmp.Or(f(), tx.lookupErr())

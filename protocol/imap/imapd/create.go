@@ -97,9 +97,9 @@ func (s *session) delete(ctx context.Context, cmd *imap.Command) (answer, error)
 	end := func(c *storepb.Command) {
 		c.Op = &storepb.Command_DeleteMailbox{DeleteMailbox: &storepb.DeleteMailbox{Account: uint64(p.owner), Mailbox: uint64(p.id())}}
 	}
-	err = replica.RemoveWhole(ctx, s.deleter("delete mailbox", p.owner), end, func(ctx context.Context) error {
+	err = replica.RemoveWhole(ctx, s.proposer("delete mailbox"), end, func(ctx context.Context) error {
 		read := func(f func(replica.MailboxReader) error) error { return s.view(func(v View) error { return f(v) }) }
-		return replica.Empty(ctx, s.deleter("empty the mailbox", p.owner), read, p.owner, p.id())
+		return replica.Empty(ctx, s.proposer("empty the mailbox"), read, p.owner, p.id())
 	})
 	if err == nil && s.sel != nil && s.sel.id == p.id() {
 		s.sel = nil // the client knows what it did

@@ -35,7 +35,7 @@ func (s *session) expungeSet(ctx context.Context, set store.UIDSet) (some bool, 
 		return false, err
 	}
 	op := &storepb.Expunge{Account: uint64(s.sel.owner), Mailbox: uint64(s.sel.id), OnlyDeleted: true}
-	_, err = replica.Expunge(ctx, s.deleter("expunge", s.sel.owner), op, deleted)
+	_, err = replica.Expunge(ctx, s.proposer("expunge"), op, deleted)
 	return true, err
 }
 

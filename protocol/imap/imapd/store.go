@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -79,6 +80,7 @@ func (s *session) propose(ctx context.Context, what string, fill func(*storepb.C
 	defer s.keepAlive(cancel)()
 	res, err := s.cfg.Store.Propose(replica.WithRecheck(ctx, s.recheck), func(c *storepb.Command) {
 		fill(c)
+		state.NameGuest(c, s.account())
 		s.noteRights(c)
 	})
 	if err != nil {
@@ -92,17 +94,6 @@ func (s *session) propose(ctx context.Context, what string, fill func(*storepb.C
 func (s *session) proposer(what string) replica.Proposer {
 	return func(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
 		return s.propose(ctx, what, fill)
-	}
-}
-
-// deleter is proposer for commands that delete in an account's mailboxes. It names the user if they
-// are a guest there, whose deletions must not displace the owner's from undelete.
-func (s *session) deleter(what string, owner store.AccountID) replica.Proposer {
-	return func(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
-		return s.propose(ctx, what, func(c *storepb.Command) {
-			fill(c)
-			c.Guest = s.readerOf(owner)
-		})
 	}
 }
 

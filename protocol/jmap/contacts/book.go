@@ -8,8 +8,13 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/records"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 )
+
+// Tables lists the tables of this package.
+var Tables = append(record.DeclareKinds(record.OfAccount, record.UserData|record.RestoredWithAccount, bookTable.Kind, cardTable.Kind, indexKind),
+	record.DeclareStrings(state.VCardMemo, record.OfAccount, record.UserData|record.RestoredWithAccount|record.Charged))
 
 const (
 	firstBookID      = "Rpersonal"

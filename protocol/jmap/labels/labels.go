@@ -12,8 +12,14 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/protocol/jmap/records"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 )
+
+const labelKind = "jmap-label"
+
+// Tables lists the tables of this package.
+var Tables = record.DeclareKinds(record.OfAccount, record.UserData, labelKind)
 
 const (
 	maxLabels    = 200
@@ -23,7 +29,7 @@ const (
 var colorName = regexp.MustCompile(`^[a-z]{1,20}$`)
 
 func labelType() *records.Type {
-	return &records.Type{Table: records.Table{Kind: "jmap-label", Max: maxLabels, MaxBytes: 2048},
+	return &records.Type{Table: records.Table{Kind: labelKind, Max: maxLabels, MaxBytes: 2048},
 		Properties: []string{"keyword", "name", "color"}, Immutable: []string{"keyword"}}
 }
 

@@ -6,9 +6,13 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/jmap/records"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 )
+
+// Tables lists the tables of this package.
+var Tables = record.DeclareKinds(record.OfAccount, record.Session, MemoKind)
 
 // MemoKind is the kind of the memos that hold subscriptions.
 const MemoKind = "push"

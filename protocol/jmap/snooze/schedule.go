@@ -23,9 +23,12 @@ const (
 )
 
 var (
-	schedules = record.Table[Times]{Kind: "jmap-snooze"}
-	dueIndex  = record.Strings("jmap-snooze-due", 0)
+	schedules = record.Declare[Times]("jmap-snooze", record.OfAccount, record.UserData)
+	dueIndex  = record.DeclareStrings("jmap-snooze-due", record.OfSite, record.Transient)
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{schedules, dueIndex}
 
 // Times holds Unix times by email.
 type Times struct {

@@ -21,6 +21,8 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
+const identityKind = "jmap-identity"
+
 // identities are the names and addresses that users write under (RFC 8621 §6). One gives no right: each message is checked as it is sent.
 type identities struct {
 	records.Type
@@ -43,7 +45,7 @@ const (
 
 func newIdentities(cfg Config) *identities {
 	t := &identities{cfg: cfg}
-	t.Type = records.Type{Table: records.Table{Kind: "jmap-identity", Max: maxIdentities, MaxBytes: state.MaxMemoBytes},
+	t.Type = records.Type{Table: records.Table{Kind: identityKind, Max: maxIdentities, MaxBytes: state.MaxMemoBytes},
 		Properties: []string{"name", "email", "replyTo", "bcc", "textSignature", "htmlSignature", "mayDelete"},
 		// mayDelete is set by the server, but jmapc and JMAP-JS send it on creation. check overrides it.
 		Immutable: []string{"email", "mayDelete"}, Given: t.given, Check: t.check}

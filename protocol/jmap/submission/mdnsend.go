@@ -29,7 +29,13 @@ const mdnSentKeyword = "$mdnsent"
 
 // receiptsSent has a record for each email that an account has sent a receipt for. It is written
 // with the receipt, and covers the time until the email has its keyword, also after a crash.
-var receiptsSent = storerecord.Strings("jmap-mdn-sent", 30*24*time.Hour)
+var receiptsSent = storerecord.DeclareStrings("jmap-mdn-sent", storerecord.OfAccount, storerecord.Ledger).Expiring(30 * 24 * time.Hour)
+
+// Tables lists the tables of this package.
+var Tables = storerecord.Tables{receiptsSent,
+	storerecord.DeclareStrings(identityKind, storerecord.OfAccount, storerecord.UserData|storerecord.Secured),
+	storerecord.DeclareStrings(submissionKind, storerecord.OfAccount, storerecord.UserData),
+	storerecord.DeclareStrings(markKind, storerecord.OfAccount, storerecord.Transient)}
 
 // MDNModule returns the methods for read receipts (RFC 9007).
 func (s *Service) MDNModule() jmapd.Module {

@@ -14,6 +14,8 @@ import (
 	"github.com/quorumail/quorumail/store/state"
 )
 
+const submissionKind = "jmap-submission"
+
 // record is an EmailSubmission as it is stored (RFC 8621 §7).
 type record struct {
 	ID             string                    `json:"id"` // idPrefix and the message's queue id
@@ -53,7 +55,7 @@ const maxRecords = 2000
 func newSubmissions() *records.Type {
 	by := func(name string) func(jmap.Object) string { return func(r jmap.Object) string { return text(r, name) } }
 	// RFC 8621 §7.3 calls sendAt "sentAt".
-	return &records.Type{Table: records.Table{Kind: "jmap-submission", Max: maxRecords, MaxBytes: state.MaxMemoBytes},
+	return &records.Type{Table: records.Table{Kind: submissionKind, Max: maxRecords, MaxBytes: state.MaxMemoBytes},
 		Properties: []string{"identityId", "emailId", "threadId", "envelope", "sendAt", "undoStatus", "deliveryStatus", "dsnBlobIds", "mdnBlobIds"},
 		SortKeys:   map[string]func(jmap.Object) string{"emailId": by("emailId"), "threadId": by("threadId"), "sentAt": by("sendAt"), "sendAt": by("sendAt")},
 		Condition:  condition}

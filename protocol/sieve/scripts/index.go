@@ -51,9 +51,12 @@ const (
 )
 
 var (
-	indexes   = record.Table[Index]{Kind: kindIndex}
-	vacations = record.Table[Vacation]{Kind: kindText} // under keyVacationJSON
+	indexes   = record.Declare[Index](kindIndex, record.OfAccount, record.UserData|record.Secured|record.RolledBack)
+	vacations = record.Declare[Vacation](kindText, record.OfAccount, record.UserData|record.RolledBack) // under keyVacationJSON
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{indexes, vacations, record.DeclareStrings(kindAnnounced, record.OfAccount, record.Transient)}
 
 // ReadIndex reads an account's index, which is empty if it never had a script.
 func ReadIndex(v *state.View, account store.AccountID) (Index, error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -25,6 +26,8 @@ type Request struct {
 	Options gosmtp.MailOptions
 	To      []Recipient // at least one
 	Content io.Reader
+	// RateAccount, if set, replaces User for Config.AccountRate.
+	RateAccount store.AccountID
 	// Hold is for how long the message waits for all of its recipients, and can be recalled (RFC 4865).
 	Hold time.Duration
 	// Record is asked right before the message is proposed. Its memos are written in the same command, and they alone keep a repeated request from
@@ -78,7 +81,7 @@ func (s *Server) Submit(ctx context.Context, r *Request) (refusal *Refusal) {
 	t.direct, t.utf8 = r, true // whether it needs SMTPUTF8 is found out from the message
 	log := s.cfg.Logger.With("pkg", "smtpd", "mode", s.cfg.Mode.String())
 	in := &intake{srv: s, peer: &peer{base: ctx, log: log, remote: r.Remote, tls: r.TLS, counts: s.cfg.counts()},
-		helo: literal(r.Remote), who: r.User, authed: true}
+		helo: literal(r.Remote), who: r.User, rateAccount: r.RateAccount, authed: true}
 	if u := r.Local; u != nil {
 		in.helo, in.authed, in.trusted = u.Name, false, u.Trusted
 	}

@@ -1,6 +1,7 @@
 package smtpd
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -23,6 +24,8 @@ type intake struct {
 	authed bool
 
 	mail *transaction // nil: none under way
+
+	rateAccount store.AccountID // see Request.RateAccount
 }
 
 // peer is what is known of a client by the way it came.
@@ -107,7 +110,7 @@ func (s *intake) account() string {
 	if s.isLocal() {
 		return "local " + s.helo
 	}
-	return strconv.FormatUint(uint64(s.who.Account), 10)
+	return strconv.FormatUint(uint64(cmp.Or(s.rateAccount, s.who.Account)), 10)
 }
 
 // charge counts the message, or refuses it: its sender has sent too much lately.

@@ -25,10 +25,14 @@ const (
 
 var (
 	// codeTries counts the codes that were tried, by password stamp.
-	codeTries = record.Strings("second-factor-tries", triesTime)
+	codeTries = record.DeclareStrings("second-factor-tries", record.OfAccount, record.Transient).Expiring(triesTime)
 	// forgivenTries counts the wrong codes that the owner's logins have cleared, by UTC day.
-	forgivenTries = record.Strings("second-factor-forgiven", triesTime)
+	forgivenTries = record.DeclareStrings("second-factor-forgiven", record.OfAccount, record.Transient).Expiring(triesTime)
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{codeTries, forgivenTries, revokedSessions, factorTable, Obligations, recoveryAddresses, verifications, resetLinks,
+	sessions.table(), tokens.table(), sendTokens.table(), record.DeclareStrings(eventKind, record.OfAccount, record.Transient)}
 
 // ErrCodesBarred means that too many codes were wrong in a row, from whatever addresses.
 var ErrCodesBarred = errors.New("too many wrong codes: use a passkey or a recovery code, or try again in 24 hours")

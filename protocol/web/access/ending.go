@@ -25,7 +25,7 @@ const (
 )
 
 // revokedSessions has the ids of deleted sessions, so that their browsers can be told why.
-var revokedSessions = record.Strings("web-session-revoked", 3*24*time.Hour)
+var revokedSessions = record.DeclareStrings("web-session-revoked", record.OfAccount, record.Transient).Expiring(3 * 24 * time.Hour)
 
 // maxRevokedSessions bounds those records for one account. Beyond it, a session seems to expire.
 const maxRevokedSessions = 2 * maxGrants

@@ -8,6 +8,8 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
+const eventKind = "web-told"
+
 // Event is something that the owner of an account must hear of, in case somebody else did it.
 type Event byte
 
@@ -46,7 +48,7 @@ func (e Event) Letter(language, address string) (subject, body string) {
 
 // Memo goes with the letter, and refuses a second one of the kind within a minute: no quota bounds these letters.
 func (e Event) Memo(l Login) *storepb.MemoChange {
-	return &storepb.MemoChange{Account: uint64(l.Account), Kind: "web-told", Key: []byte{byte(e)}, IfRevision: new(uint64), KeepMs: uint64(time.Minute.Milliseconds())}
+	return &storepb.MemoChange{Account: uint64(l.Account), Kind: eventKind, Key: []byte{byte(e)}, IfRevision: new(uint64), KeepMs: uint64(time.Minute.Milliseconds())}
 }
 
 // Telling makes a change and tells the owner. Both go on when the client hangs up, or an intruder could have the one without the other.

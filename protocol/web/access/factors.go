@@ -24,7 +24,7 @@ type factors struct {
 	revision uint64
 }
 
-var factorTable = record.Table[factors]{Kind: "second-factor"}
+var factorTable = record.Declare[factors]("second-factor", record.OfAccount, record.Credential|record.Undeleted)
 
 // HasSecondFactor tells whether an account's own password is not enough to log in.
 func HasSecondFactor(v *state.View, account store.AccountID) (bool, error) {

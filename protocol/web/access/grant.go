@@ -52,7 +52,12 @@ const (
 	sendTokens grantKind = "web-send-token"
 )
 
-func (kind grantKind) table() record.Table[grant] { return record.Table[grant]{Kind: string(kind)} }
+func (kind grantKind) table() record.Table[grant] {
+	if kind == tokens { // mail clients must go on working after a restore
+		return record.Declare[grant](string(kind), record.OfAccount, record.Credential)
+	}
+	return record.Declare[grant](string(kind), record.OfAccount, record.Session)
+}
 
 const (
 	// maxGrants of each kind can an account have.

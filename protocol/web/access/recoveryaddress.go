@@ -66,8 +66,8 @@ type verification struct {
 }
 
 var (
-	recoveryAddresses = record.Table[recoveryAddress]{Kind: "recovery-address"}
-	verifications     = record.Table[verification]{Kind: "recovery-verification", TTL: 24 * time.Hour}
+	recoveryAddresses = record.Declare[recoveryAddress]("recovery-address", record.OfAccount, record.Credential)
+	verifications     = record.Declare[verification]("recovery-verification", record.OfAccount, record.Transient).Expiring(24 * time.Hour)
 )
 
 // RecoveryStatus describes an account's recovery address to its owner.
@@ -80,6 +80,12 @@ type RecoveryStatus struct {
 func RecoveryAddress(v *state.View, account store.AccountID) (string, error) {
 	row, err := recoveryAddresses.Get(v, account, "")
 	return row.Value.Address, err
+}
+
+// RecoveryHolder returns the account of this site that gets an account's reset links, or 0.
+func RecoveryHolder(v *state.View, account store.AccountID) (store.AccountID, error) {
+	row, err := recoveryAddresses.Get(v, account, "")
+	return row.Value.Holder, err
 }
 
 // RecoveryStatus returns the state of an account's recovery address.

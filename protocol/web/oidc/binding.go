@@ -28,10 +28,13 @@ type Binding struct {
 }
 
 // Bindings holds one record, with an empty key, for each account that is bound or blocked.
-var Bindings = record.Table[Binding]{Kind: "oidc-binding"}
+var Bindings = record.Declare[Binding]("oidc-binding", record.OfAccount, record.Credential|record.Undeleted)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{Bindings, subjectIndex, formerUsers, spentFlows, Providers, domainIndex}
 
 // subjectIndex finds the account of a subject. Its entries outlast their bindings until PruneIndex.
-var subjectIndex = record.Table[store.AccountID]{Kind: "oidc-subject"}
+var subjectIndex = record.Declare[store.AccountID]("oidc-subject", record.OfSite, record.Ledger)
 
 func subjectKey(provider, subject string) string { return provider + " " + subject }
 

@@ -77,11 +77,12 @@ type identity struct {
 	subject string
 	address string // canonical; "" unless it is verified
 	name    string
+	issued  time.Time // of the token; zero if it does not say
 }
 
 func (p *Provider) identityIn(c claims) (identity, error) {
 	words := strings.FieldsFunc(c.text("name"), func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) })
-	id := identity{subject: c.text("sub"), name: plaintext.Truncate(strings.Join(words, " "), maxNameBytes)}
+	id := identity{subject: c.text("sub"), issued: c.time("iat"), name: plaintext.Truncate(strings.Join(words, " "), maxNameBytes)}
 	if id.subject == "" || len(id.subject) > maxSubjectBytes {
 		return identity{}, denied("the token has no valid subject")
 	}

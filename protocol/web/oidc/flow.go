@@ -112,7 +112,7 @@ func clientConfig(p *Provider, m *metadata, host string) *oauth2.Config {
 }
 
 // spentFlows holds the states of an account's recent logins, for longer than they are valid on any node.
-var spentFlows = record.Table[[]spentFlow]{Kind: "oidc-spent", TTL: 2 * FlowTime}
+var spentFlows = record.Declare[[]spentFlow]("oidc-spent", record.OfAccount, record.Transient).Expiring(2 * FlowTime)
 
 type spentFlow struct {
 	State string    `json:"state"`

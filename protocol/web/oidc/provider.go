@@ -50,10 +50,10 @@ type RoleRule struct {
 }
 
 // Providers holds the providers by name, as records of the site. Change it with ProviderChanges.
-var Providers = record.Table[Provider]{Kind: "oidc-provider"}
+var Providers = record.Declare[Provider]("oidc-provider", record.OfSite, record.Ledger)
 
 // domainIndex holds the name of each domain's provider.
-var domainIndex = record.Strings("oidc-domain", 0)
+var domainIndex = record.DeclareStrings("oidc-domain", record.OfSite, record.Ledger)
 
 // SecretName returns the name under which the client secret is encrypted.
 func (p *Provider) SecretName() string { return "oidc/" + p.ID }

@@ -17,10 +17,11 @@ import (
 
 // match is the account that an identity may log in to.
 type match struct {
-	account *storepb.Account // nil: it has to be created
-	binding record.Row[Binding]
-	entry   record.Row[store.AccountID] // of subjectIndex
-	bound   bool                        // false: this is the first login
+	account  *storepb.Account // nil: it has to be created
+	binding  record.Row[Binding]
+	entry    record.Row[store.AccountID] // of subjectIndex
+	bound    bool                        // false: this is the first login
+	suspects []formerRow                 // who the identity may be, at the first login
 }
 
 // resolve returns the bound account of an identity. At the first login it creates the binding, and
@@ -36,12 +37,19 @@ func (s *Service) resolve(ctx context.Context, p *Provider, id identity) (m matc
 		return err
 	}
 	const maxSteps = 5 // create, bind and read, and two conflicts
+	created := false
 	for range maxSteps {
 		if err := s.read(ctx, find); err != nil || m.bound {
 			return m, err
 		}
+		if !created {
+			if err := s.refuseFormerUser(ctx, p, id, m); err != nil {
+				return match{}, err
+			}
+		}
 		if m.account == nil {
 			err = s.cfg.Accounts.Create(ctx, p, id.address, id.name)
+			created = err == nil
 		} else {
 			err = s.cfg.Accounts.Bind(ctx, p, m.account, id.subject, func() error { return s.bind(ctx, p, id, m) })
 		}
@@ -54,8 +62,9 @@ func (s *Service) resolve(ctx context.Context, p *Provider, id identity) (m matc
 
 func (s *Service) bind(ctx context.Context, p *Provider, id identity, m match) error {
 	b := Binding{ID: rand.Text(), Provider: p.ID, Subject: id.subject, Created: s.cfg.Now()}
-	_, err := record.Commit(store.Essential(ctx), s.cfg.Store, Bindings.Put(idOf(m.account), "", b).IfRevision(m.binding.Revision),
+	changes := append(admit(m.suspects, m.account), Bindings.Put(idOf(m.account), "", b).IfRevision(m.binding.Revision),
 		subjectIndex.Put(record.Site, subjectKey(p.ID, id.subject), idOf(m.account)).IfRevision(m.entry.Revision))
+	_, err := record.Commit(store.Essential(ctx), s.cfg.Store, changes...)
 	return err
 }
 
@@ -63,6 +72,9 @@ func (s *Service) bind(ctx context.Context, p *Provider, id identity, m match) e
 func (s *Service) find(v *state.View, p *Provider, id identity) (m match, err error) {
 	if m, err = findBySubject(v, p, id.subject); err == nil && !m.bound {
 		m.account, m.binding, err = findByAddress(v, p, id)
+	}
+	if err == nil && !m.binding.Exists() {
+		m.suspects, err = suspects(v, p, id)
 	}
 	switch {
 	case err != nil || m.account == nil:

@@ -12,12 +12,21 @@ import (
 	"testing"
 
 	"github.com/quorumail/quorumail/cluster/clustertest"
+	"github.com/quorumail/quorumail/ops/node"
 )
 
 const apiTypesFile = "src/admin/api.gen.ts"
 
 func TestAPITypesAreCurrent(t *testing.T) {
-	want := describeAPI(t).typeScript(t)
+	api := describeAPI(t)
+	for _, r := range node.Resources() {
+		for _, verb := range r.Methods() {
+			if r.Example != nil && !r.CustomScreen { // the default screen of a setting needs no types
+				delete(api.Paths, "/"+verb.Method)
+			}
+		}
+	}
+	want := api.typeScript(t)
 	if *clustertest.Update {
 		must(t, os.WriteFile(apiTypesFile, []byte(want), 0o644))
 	}

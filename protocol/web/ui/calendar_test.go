@@ -256,5 +256,6 @@ func TestAdminRooms(t *testing.T) {
 		p.wait(element("tr", address) + ".innerText.includes(" + js(p.say("Needs approval", "Cần phê duyệt")) + ")")
 		p.inspect("rooms")
 		textMatches(p.t, string(p.run("room", "list")), address+`.* Xe .*`+p.address)
+		restrictByDefaultForm(p, address)
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/node"
 )
 
 const locales = "../../../internal/i18n/locales"
@@ -133,13 +134,21 @@ func TestEverySettingHasALabel(t *testing.T) {
 func TestEveryAuditedMethodHasLabels(t *testing.T) {
 	const file = "src/admin/audit/words.ts"
 	labels := englishLabels(t)
+	for _, r := range node.Resources() { // their descriptions have the labels
+		for _, verb := range r.Methods() {
+			labels["admin.audit.methods."+verb.Method] = verb.Label.Text
+			for _, f := range r.Fields {
+				labels[verb.Method+" "+f.Name] = f.Label.Text
+			}
+		}
+	}
 	for route, item := range describeAPI(t).Paths {
 		method := strings.TrimPrefix(route, "/")
 		if item.Post.Effect != "reads" && labels["admin.audit.methods."+method] == "" {
 			t.Errorf("%s lacks %s: %s", file, method, item.Post.Summary)
 		}
 		for _, field := range item.Post.AuditedFields {
-			if labels["admin.audit.fields."+field] == "" {
+			if labels["admin.audit.fields."+field]+labels[method+" "+field] == "" {
 				t.Errorf("%s lacks the field %s of %s", file, field, method)
 			}
 		}

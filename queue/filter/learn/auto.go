@@ -29,7 +29,10 @@ const (
 )
 
 // autoStates has one record. Each automatic batch is committed on the condition that it is unchanged.
-var autoStates = record.Table[autoState]{Kind: "spam-auto"}
+var autoStates = record.Declare[autoState]("spam-auto", record.OfSite, record.Transient)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{autoStates, captures, correspondents, storedExamples, heads, folderBatches, storedLessons, budgets, cursors, weekCounts, corrections}
 
 type autoState struct {
 	LastBatch time.Time `json:"last_batch"`

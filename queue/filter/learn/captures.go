@@ -42,7 +42,7 @@ const (
 
 // captures is keyed by source (1 byte), account and email id (8 bytes each). The value is a line
 // with the client's address, which is empty for sent mail, and then the message.
-var captures = record.Strings("spam-capture", day)
+var captures = record.DeclareStrings("spam-capture", record.OfSite, record.Transient).Expiring(day)
 
 type capture struct {
 	lesson

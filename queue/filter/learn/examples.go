@@ -28,9 +28,9 @@ const (
 )
 
 var (
-	storedExamples = record.Strings(state.ExampleMemo, 0)
+	storedExamples = record.DeclareStrings(state.ExampleMemo, record.OfSite, record.Ledger)
 	// heads has one empty record that changes with any example, so one read detects a change.
-	heads = record.Strings("spam-head", 0)
+	heads = record.DeclareStrings("spam-head", record.OfSite, record.Transient)
 )
 
 // example describes a message that was learned. Its tokens stay in the store until training

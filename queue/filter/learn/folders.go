@@ -34,7 +34,7 @@ const (
 
 // folderBatches is the queue of messages from folders, in key order. They are not stored as
 // state.LessonMemo, because Apply ignores an account's reports while many of those are waiting.
-var folderBatches = record.Table[folderBatch]{Kind: "spam-folder", TTL: 7 * 24 * time.Hour}
+var folderBatches = record.Declare[folderBatch]("spam-folder", record.OfSite, record.Transient).Expiring(7 * 24 * time.Hour)
 
 // folderBatch holds up to maxBatch different messages, which are learned in one command.
 type folderBatch struct {

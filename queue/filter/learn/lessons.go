@@ -24,7 +24,7 @@ const (
 	maxListed = 10_000
 )
 
-var storedLessons = record.Strings(state.LessonMemo, 0)
+var storedLessons = record.DeclareStrings(state.LessonMemo, record.OfSite, record.Transient)
 
 // lesson is an account's word on a message.
 type lesson struct {

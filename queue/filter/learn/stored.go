@@ -46,7 +46,7 @@ const (
 )
 
 // budgets has one record for each account. It outlives the mail that it refers to.
-var budgets = record.Table[budget]{Kind: "spam-auto-account", TTL: (maxAgeDays + 2) * day}
+var budgets = record.Declare[budget]("spam-auto-account", record.OfAccount, record.Transient).Expiring((maxAgeDays + 2) * day)
 
 // budget records what automatic learning has taken from an account's folders.
 type budget struct {

@@ -26,14 +26,14 @@ const (
 )
 
 // cursors holds, by a learner's name, the revision of the last example that it was shown.
-var cursors = record.Table[uint64]{Kind: "spam-cursor", TTL: 400 * 24 * time.Hour,
-	Encode: func(revision uint64) ([]byte, error) { return binary.BigEndian.AppendUint64(nil, revision), nil },
-	Decode: func(raw []byte) (uint64, error) {
+var cursors = record.Declare[uint64]("spam-cursor", record.OfSite, record.Transient).Expiring(400*24*time.Hour).Encoded(
+	func(revision uint64) ([]byte, error) { return binary.BigEndian.AppendUint64(nil, revision), nil },
+	func(raw []byte) (uint64, error) {
 		if len(raw) != 8 {
 			return 0, nil // start again
 		}
 		return binary.BigEndian.Uint64(raw), nil
-	}}
+	})
 
 // Teach shows a learner some of the examples that it has not seen. One that was away, or is new, gets all that are still there.
 func (s *Site) Teach(ctx context.Context, name string, learner Learner) error {

@@ -20,9 +20,9 @@ const (
 
 var (
 	// weekCounts is keyed by a week's first day. Its counters are missed spam and rescued ham.
-	weekCounts = record.Strings("spam-week", (shownWeeks+1)*week)
+	weekCounts = record.DeclareStrings("spam-week", record.OfSite, record.Transient).Expiring((shownWeeks + 1) * week)
 	// corrections is keyed by the low 16 bits of the email id, which bounds an account's records.
-	corrections = record.Table[correction]{Kind: "spam-correction", TTL: shownWeeks * week}
+	corrections = record.Declare[correction]("spam-correction", record.OfAccount, record.Transient).Expiring(shownWeeks * week)
 )
 
 // correction remembers how a user's moves of a message were counted.

@@ -22,7 +22,10 @@ const (
 )
 
 // storedBuckets have a bucket's number as their key, and its histories as their value.
-var storedBuckets = record.Strings("spam-history", historyDays*day)
+var storedBuckets = record.DeclareStrings("spam-history", record.OfSite, record.Transient).Expiring(historyDays * day)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{storedBuckets, storedReports}
 
 func (s subject) bucket() string {
 	return string(binary.BigEndian.AppendUint16(nil, uint16(s%buckets)))

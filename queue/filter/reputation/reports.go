@@ -35,7 +35,7 @@ const (
 
 // storedReports have an account and an email as their key. The value is the Kind, and 8 bytes for
 // each subject.
-var storedReports = record.Strings("spam-report", reportLifetime)
+var storedReports = record.DeclareStrings("spam-report", record.OfSite, record.Transient).Expiring(reportLifetime)
 
 type report struct {
 	account, email uint64

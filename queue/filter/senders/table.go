@@ -17,7 +17,10 @@ const (
 	maxAddressBytes = 254
 )
 
-var decisions = record.Table[Decision]{Kind: "sender-decision"}
+var decisions = record.Declare[Decision]("sender-decision", record.OfAccount, record.UserData|record.RolledBack)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{decisions}
 
 // Report returns the changes that record an account's move of a message into or out of Junk. local
 // says that the sender is in one of the site's domains. Such an address is never blocked, and is

@@ -38,7 +38,7 @@ func releases() []release {
 	return []release{
 		{"0.2.0", store.FormatUndelete, changesIn020()},
 		{"0.3.0", store.FormatGuards, changesIn030()},
-		{"0.4.0", 10, nil}, // no incompatible change so far
+		{"0.4.0", store.FormatLifecycles, changesIn040()},
 	}
 }
 

@@ -115,6 +115,8 @@ func TestChangesNameWhatTheyAffect(t *testing.T) {
 		{"backup-target", 8, answers{"backup.list": `{"location":"/var/tmp/mail"}`}, "/var/tmp/mail"},
 		{"backup-target", 8, answers{"backup.list": `{"location":"s3://bucket/mail"}`}, unaffected},
 		{"prefer-ipv4", 8, nil, "2001:db8::1"},
+		{"orphaned-records", 9, answers{"domain.list": twoDomains, "restriction.list": `[{"scope":"site"},{"scope":"a.test"},{"scope":"old.test"}]`}, "restriction of old.test"},
+		{"orphaned-records", 9, answers{"upgrade.orphans": `["migration of account:7"]`}, "migration of account:7"},
 		{"scripts-0.3.0", 8, nil, ""},
 		{"scripts-0.3.0", 9, nil, unaffected},
 	} {

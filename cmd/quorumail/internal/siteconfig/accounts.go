@@ -44,7 +44,7 @@ func (p *planner) planAccount(c *Change, o, old *object) {
 		return
 	}
 	if o.text(passwordFile.name) != "" {
-		request.Password = p.readPassword(c, o, p.checkAccountPassword)
+		request.Password = p.readSecret(c, o, "password", p.checkAccountPassword)
 	} else {
 		c.Note = "with a generated password"
 		p.needPasswords = append(p.needPasswords, request)

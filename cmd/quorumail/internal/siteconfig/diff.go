@@ -3,8 +3,12 @@ package siteconfig
 import (
 	"cmp"
 	"fmt"
+	"hash/crc32"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/resource"
 )
 
 // A Change creates, updates or removes one object.
@@ -19,6 +23,7 @@ type Change struct {
 
 	rank      int // orders the calls within a phase
 	callsLeft int
+	resource  *resource.Resource // if the change saves one
 }
 
 // Values of Change.Action.
@@ -56,6 +61,8 @@ func (c *Change) compare(o, old *object) {
 		before, after := old.list(f.name), o.list(f.name)
 		switch {
 		case f.writeOnly || slices.Equal(before, after):
+		case f.described.Type == resource.File:
+			c.Fields = append(c.Fields, FieldChange{Name: f.name, Old: digest(old.text(f.name)), New: digest(o.text(f.name))})
 		case f.shape == scalar:
 			c.Fields = append(c.Fields, FieldChange{Name: f.name,
 				Old: cmp.Or(old.text(f.name), f.fallback), New: cmp.Or(o.text(f.name), f.fallback)})
@@ -63,6 +70,14 @@ func (c *Change) compare(o, old *object) {
 			c.Fields = append(c.Fields, FieldChange{Name: f.name, Added: without(after, before), Removed: without(before, after)})
 		}
 	}
+}
+
+// digest stands for the content of a file in a diff.
+func digest(content string) string {
+	if content == "" {
+		return ""
+	}
+	return fmt.Sprintf("(file %08x)", crc32.ChecksumIEEE([]byte(content)))
 }
 
 func (c *Change) touches(names ...string) bool {
@@ -118,6 +133,9 @@ func (c *Change) write(b *strings.Builder) {
 	}
 	b.WriteString("\n")
 	for _, f := range c.Fields {
+		if strings.Contains(f.Old+f.New, "\n") {
+			f.Old, f.New = strconv.Quote(f.Old), strconv.Quote(f.New)
+		}
 		for _, v := range f.Removed {
 			fmt.Fprintf(b, "    %s: - %s\n", f.Name, v)
 		}

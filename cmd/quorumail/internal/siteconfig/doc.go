@@ -11,6 +11,8 @@
 // never counts as a difference. NewPlan validates the file against the site as it will be afterwards,
 // and orders the API calls by their dependencies.
 //
+// Each resource that ops/node lists gets a section from its description (resourcekinds.go).
+//
 // The package is only a client of the admin API, which authorizes, validates and audits each call.
 // Each call is durable when it returns. There is no transaction and no state file: after a failure,
 // the next plan contains the changes that remain.

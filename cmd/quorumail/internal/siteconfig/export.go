@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorumail/quorumail/store"
 )
 
 // An export starts and ends with these comments, so that Parse can detect truncation.
@@ -48,12 +50,27 @@ func (s *Site) Omissions() (notes []string) {
 		if o.onOldServer {
 			pending++
 		}
+		for _, f := range o.kind.fields {
+			if f.described.Secret {
+				notes = append(notes, fmt.Sprintf("the %s and other secrets of %s", f.described.Label, o))
+			}
+		}
+		if r := o.kind.resource; r != nil && r.Check != nil && o.omitted == "" {
+			if err := r.Check(o.request(allFields)); err != nil {
+				notes = append(notes, fmt.Sprintf("what another cluster needs to create %s: %s", o, store.ErrorText(err)))
+			}
+		}
 		switch {
+		case o.holds != nil && o.text("description") != "":
+			notes = append(notes, "the description of "+o.String())
+		case o.holds != nil:
+		case o.omitted != "":
+			notes = append(notes, o.String()+", because "+o.omitted)
 		case o.owner != "":
 			owned[o.owner]++
 		case o.isSecret():
 			notes = append(notes, o.String()+", which seems to contain a key or password")
-		case o.text("user") != "":
+		case o.kind == routes && o.text("user") != "":
 			notes = append(notes, "the password of "+o.String())
 		case o.legacy:
 			notes = append(notes, "the legacy text matching of "+o.String())
@@ -74,7 +91,7 @@ func (s *Site) document() *yaml.Node {
 	root := &yaml.Node{Kind: yaml.MappingNode}
 	appendPair(root, "version", scalarNode(formatVersion))
 	for _, k := range kinds {
-		if s.caller.Site || !k.siteOnly {
+		if (s.caller.Site || !k.siteOnly) && (k.resource == nil || s.has(k)) {
 			appendPair(root, k.section, s.sectionNode(k))
 		}
 	}
@@ -82,7 +99,7 @@ func (s *Site) document() *yaml.Node {
 }
 
 func (s *Site) sectionNode(k *kind) *yaml.Node {
-	list := slices.DeleteFunc(s.of(k), func(o *object) bool { return o.owner != "" || o.isSecret() })
+	list := slices.DeleteFunc(s.of(k), func(o *object) bool { return o.owner != "" || o.isSecret() || o.omitted != "" })
 	if k != rules {
 		slices.SortFunc(list, func(a, b *object) int { return strings.Compare(a.key, b.key) })
 	}
@@ -96,7 +113,7 @@ func (s *Site) sectionNode(k *kind) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.SequenceNode}
 	for _, o := range list {
 		entry := &yaml.Node{Kind: yaml.MappingNode}
-		appendPair(entry, k.key.name, scalarNode(o.key))
+		appendPair(entry, k.key.name, scalarNode(o.subject()))
 		for _, f := range k.fields {
 			if f.required || len(o.list(f.name)) > 0 {
 				appendPair(entry, f.name, o.fieldNode(f))
@@ -140,7 +157,7 @@ func scalarNode(value string) *yaml.Node {
 	if !unquoted.MatchString(value) {
 		n.Tag = "!!str"
 	}
-	if ambiguous.MatchString(value) {
+	if ambiguous.MatchString(value) || value != strings.TrimSpace(value) {
 		n.Style = yaml.DoubleQuotedStyle
 	}
 	return n

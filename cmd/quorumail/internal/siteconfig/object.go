@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/resource"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -12,6 +13,9 @@ type object struct {
 	kind   *kind
 	key    string
 	values map[string][]string // by field: normalized, sorted, and empty for the default
+
+	keySuffix string  // the end of key that comes from further key fields
+	holds     *object // of a holder: its room or mailing list
 
 	// Only in the file:
 	line       int
@@ -22,6 +26,7 @@ type object struct {
 	// Only on the site:
 	owner         string   // what manages it instead of the file, such as "SCIM"
 	keep          string   // why it is never removed
+	omitted       string   // why it is neither exported nor removed
 	usedBytes     int64    // of an account
 	onOldServer   bool     // of an account: split delivery relays its mail
 	position      uint32   // of a rule
@@ -63,6 +68,13 @@ func (o *object) targets() []string {
 	return nil
 }
 
+func (f field) trim(value string) string {
+	if f.described.Format == resource.Lines {
+		return value
+	}
+	return strings.TrimSpace(value)
+}
+
 // put stores normalized values.
 func (o *object) put(f field, values []string) {
 	values = slices.DeleteFunc(values, func(v string) bool { return v == f.fallback || v == "" })
@@ -75,7 +87,7 @@ func (o *object) with(name string, values ...string) *object {
 	f, _ := o.kind.field(name)
 	list := o.list(name)
 	for _, v := range values {
-		if normalized, err := f.normalize(strings.TrimSpace(v)); err == nil {
+		if normalized, err := f.normalize(f.trim(v)); err == nil {
 			v = normalized
 		}
 		list = append(list, v)

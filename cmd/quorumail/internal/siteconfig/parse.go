@@ -104,7 +104,7 @@ func (f *File) parseObject(k *kind, n *yaml.Node) {
 		}
 	}
 	o.invalid = len(f.problems) > problemsBefore
-	f.addOnce(o)
+	f.addOnce(o.complete())
 }
 
 func (f *File) addOnce(o *object) {
@@ -116,8 +116,8 @@ func (f *File) addOnce(o *object) {
 }
 
 func (k *kind) keyAdvice(unknown string) string {
-	if _, ok := k.field(passwordFile.name); ok && unknown == "password" {
-		return "keep passwords out of this file, and use password_file"
+	if f, ok := k.field(unknown + "_file"); ok {
+		return "keep secrets out of this file, and use " + f.name
 	}
 	names := []string{k.key.name}
 	for _, f := range k.fields {
@@ -128,14 +128,13 @@ func (k *kind) keyAdvice(unknown string) string {
 
 func (f *File) parseValues(o *object, fd field, n *yaml.Node) (values []string) {
 	add := func(prefix string, n *yaml.Node) {
-		text, ok := f.scalar(n, fd.name)
-		if !ok {
+		if _, ok := f.scalar(n, fd.name); !ok {
 			return
 		}
-		switch value, err := fd.normalize(prefix + text); {
+		switch value, err := fd.normalize(prefix + fd.trim(n.Value)); {
 		case err != nil:
 			f.problems.add(n.Line, "%s: %s", fd.name, store.ErrorText(err))
-		case value == "" && (fd.shape == set || fd.required):
+		case value == "" && (fd.shape == set || fd.required || fd.described.Key):
 			f.problems.add(n.Line, "%s cannot be empty", fd.name)
 		default:
 			values, o.valueLines[value] = append(values, value), n.Line

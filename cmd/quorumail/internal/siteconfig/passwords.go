@@ -11,15 +11,16 @@ import (
 	"github.com/quorumail/quorumail/ops/directory/listfile"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/protocol/textfile"
+	"github.com/quorumail/quorumail/store"
 )
 
 const maxPasswordBytes = 4096
 
-// readPassword returns the first line of an object's password_file. The diff names the file, because
-// its content is sent to the cluster.
-func (p *planner) readPassword(c *Change, o *object, check func(string) error) string {
-	path := o.text(passwordFile.name)
-	c.Note = "with the password in " + path
+// readSecret returns the first line of the file that an object's NAME_file names. The diff names the
+// file, because its content is sent to the cluster.
+func (p *planner) readSecret(c *Change, o *object, name string, check func(string) error) string {
+	path := o.text(name + "_file")
+	c.Note = "with the " + name + " in " + path
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(p.Dir, path)
 	}
@@ -28,7 +29,7 @@ func (p *planner) readPassword(c *Change, o *object, check func(string) error) s
 		err = check(password)
 	}
 	if err != nil {
-		p.reject(o, passwordFile.name, "password_file: %v", err)
+		p.reject(o, name+"_file", "%s_file: %s", name, store.ErrorText(err))
 	}
 	return password
 }

@@ -56,6 +56,7 @@ func NewPlan(f *File, site *Site, options Options) (*Plan, error) {
 		Options: options, file: f, final: newCollection(), problems: slices.Clone(f.problems)}
 	// An entry that could not be parsed would look like a removal, and cause misleading problems.
 	p.Prune = p.Prune && len(f.problems) == 0
+	p.releaseGroups()
 	wanted := p.selectWanted()
 	removed := p.selectRemoved()
 	p.storedSettings = storedSettings(p.final)
@@ -94,7 +95,7 @@ func (p *planner) selectWanted() (wanted []*object) {
 	for _, o := range p.file.of(kinds...) {
 		switch old := p.site.find(o.kind, o.key); {
 		case o.kind.siteOnly && !p.site.caller.Site:
-		case !p.site.caller.Manages(o.key):
+		case !p.site.caller.Manages(o.subject()):
 			p.reject(o, "", "you do not administer this domain")
 		case old != nil && old.owner != "":
 			p.Notes = append(p.Notes, fmt.Sprintf("line %d is ignored, because %s is managed by %s", o.line, o.key, old.owner))
@@ -102,6 +103,7 @@ func (p *planner) selectWanted() (wanted []*object) {
 			p.reject(o, "", "the address is in use by %s, and apply does not convert it: remove or convert it first", old)
 		default:
 			p.final.add(o)
+			p.addHolder(o)
 			if !o.invalid {
 				wanted = append(wanted, o)
 			}
@@ -131,12 +133,14 @@ func (p *planner) planObject(o, old *object) {
 		p.planRoute(c, o, old)
 	case settings:
 		p.planSetting(c, o, old)
+	default:
+		p.planResource(c, o, old)
 	}
 }
 
 // keepSuspension prevents an outdated file from reactivating a compromised account.
 func (p *planner) keepSuspension(o *object) {
-	if !p.site.find(o.kind, o.key).is("suspended") || o.is("suspended") || p.Reactivate && o.fieldLines["suspended"] != 0 {
+	if o.kind.resource != nil || !p.site.find(o.kind, o.key).is("suspended") || o.is("suspended") || p.Reactivate && o.fieldLines["suspended"] != 0 {
 		return
 	}
 	o.with("suspended", "true")

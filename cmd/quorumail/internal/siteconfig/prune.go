@@ -15,11 +15,13 @@ const DefaultMaxRemovals = 10
 func (p *planner) selectRemoved() (removed []*object) {
 	for _, o := range p.site.of(kinds...) {
 		switch {
-		case p.final.find(o.kind, o.key) != nil:
+		case p.final.find(o.kind, o.key) != nil, o.kind == sharedMailboxes && p.losesResource(o):
 			continue
-		case !p.file.has(o.kind) || o.owner != "" || o.isSecret() || p.file.find(o.kind, o.key) != nil:
+		case !p.file.has(o.kind) || o.owner != "" || o.isSecret() || o.omitted != "" || p.file.find(o.kind, o.key) != nil:
 		case o.keep != "":
 			p.skip(o, "not in the file; apply does not remove it, because "+o.keep)
+		case o.holds != nil: // it is removed with its list
+			continue
 		case p.Prune:
 			removed = append(removed, o)
 			continue
@@ -37,8 +39,13 @@ func (p *planner) isRemoved(k *kind, key string) bool {
 	return p.site.find(k, key) != nil && p.final.find(k, key) == nil
 }
 
+const policiesEnd = "deletes its retention rules and other policies, if any"
+
 func (p *planner) planRemoval(o *object) {
 	c := &Change{Action: Remove, Kind: o.kind.noun, Name: o.key, Status: Pending}
+	if o.kind == groups || o.kind == domains {
+		c.Note = policiesEnd
+	}
 	switch o.kind {
 	case domains:
 		if o.text("alias_of") == "" {
@@ -62,6 +69,8 @@ func (p *planner) planRemoval(o *object) {
 		c.Note = "resets it to the default"
 		c.Fields = []FieldChange{{Name: "value", Old: o.text("value"), New: p.site.defaults[o.key]}}
 		p.call(c, settingPhase(o.key), "set", admin.SettingRequest{Name: o.key, Reset: true})
+	default:
+		p.planResourceRemoval(c, o)
 	}
 }
 

@@ -51,7 +51,7 @@ func (p *planner) planRoute(c *Change, o, old *object) {
 func (p *planner) routePassword(c *Change, o, old *object) (password string, ok bool) {
 	switch {
 	case o.text(passwordFile.name) != "":
-		password = p.readPassword(c, o, nil)
+		password = p.readSecret(c, o, "password", nil)
 		return password, password != ""
 	case o.text("user") != "":
 		p.reject(o, "user", "creating or changing this route needs the relay host's password: add password_file")

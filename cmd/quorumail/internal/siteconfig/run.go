@@ -33,10 +33,13 @@ const (
 	growAccounts
 	createSharedMailboxes
 	createAccounts
+	saveRooms
 	saveAliases
 	saveReferences // catch-alls, and members of shared mailboxes
 	saveRules
 	otherSettings
+	saveResources
+	removeResources
 	removeAliases
 	removeAccounts
 	removeDomains

@@ -1,6 +1,9 @@
 package siteconfig
 
 import (
+	"slices"
+
+	"github.com/quorumail/quorumail/internal/resource"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/queue/filter"
 )
@@ -12,6 +15,8 @@ type kind struct {
 	key      field
 	fields   []field // in the order of the export
 	siteOnly bool    // a domain administrator cannot read it
+
+	resource *resource.Resource // nil for the sections that are written by hand
 }
 
 // A field is a key of an object. An omitted field has its default value.
@@ -24,6 +29,8 @@ type field struct {
 	reference bool // the values are addresses that must receive mail
 	caseless  bool // the case is stored, but has no meaning
 	writeOnly bool // the site does not return it, so it is not compared
+
+	described resource.Field // only in a resource
 }
 
 type shape int
@@ -96,7 +103,7 @@ var (
 		}}
 	settings = &kind{section: "settings", noun: "setting", siteOnly: true, fields: []field{{name: "value", normalize: verbatim}}}
 
-	kinds = []*kind{domains, accounts, sharedMailboxes, aliases, groups, rules, routes, settings}
+	kinds = slices.Concat([]*kind{domains, accounts, sharedMailboxes, aliases, groups, rules, routes}, resourceKinds, []*kind{settings})
 
 	// addressKinds share one namespace.
 	addressKinds = []*kind{accounts, sharedMailboxes, aliases, groups}

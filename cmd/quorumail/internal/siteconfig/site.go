@@ -1,6 +1,7 @@
 package siteconfig
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -26,7 +27,7 @@ func Read(ctx context.Context, api API, f *File) (*Site, error) {
 	r := &reader{Site: &Site{collection: newCollection(), defaults: map[string]string{}}, api: api}
 	r.caller = fetch[admin.Identity](ctx, r, "whoami")
 	needs := func(list ...*kind) bool { return f == nil || slices.ContainsFunc(list, f.has) }
-	addresses := needs(domains) || needs(addressKinds...)
+	addresses := needs(domains) || needs(addressKinds...) || needs(resourceKinds...)
 	if addresses || needs(routes) {
 		r.readDomains(ctx)
 	}
@@ -39,6 +40,7 @@ func Read(ctx context.Context, api API, f *File) (*Site, error) {
 	if needs(sharedMailboxes) {
 		r.readMembers(ctx)
 	}
+	r.readResources(ctx, f)
 	// Settings and split delivery decide which addresses and passwords are valid.
 	if needs(settings) && r.caller.Site || addresses && r.may("settings") {
 		r.readSettings(ctx)
@@ -90,7 +92,7 @@ func fetchIfSupported[T any](ctx context.Context, r *reader, method string) (res
 func (r *reader) readOwners(ctx context.Context) {
 	for _, l := range fetchIfSupported[[]admin.MailingList](ctx, r, "mailing-list.list") {
 		if o := r.find(groups, l.Address); o != nil {
-			o.owner = listOwner
+			o.owner = cmp.Or(o.owner, listOwner)
 		}
 	}
 	for _, resource := range fetchIfSupported[[]admin.SCIMResource](ctx, r, "scim.list") {

@@ -21,8 +21,8 @@ import (
 // maxBytes bounds a name, so that it fits into a record's key together with the directory's name.
 const maxBytes = 320
 
-// names has the keys NAME NUL DIRECTORY.
-var names = record.Table[Owner]{Kind: "ldap-login-name"}
+// Table has the keys NAME NUL DIRECTORY.
+var Table = record.Declare[Owner]("ldap-login-name", record.OfSite, record.Transient)
 
 // Owner is the user who has a name. The zero Owner marks a name that several users share.
 type Owner struct {
@@ -48,7 +48,7 @@ func Account(v *state.View, name string) (found *storepb.Account, _ error) {
 	if name == "" || len(name) > maxBytes {
 		return nil, store.ErrNotFound
 	}
-	rows, err := names.List(v, record.Site, name+"\x00")
+	rows, err := Table.List(v, record.Site, name+"\x00")
 	if err != nil {
 		return nil, err
 	}
@@ -79,20 +79,20 @@ func Account(v *state.View, name string) (found *storepb.Account, _ error) {
 // removed unless keep returns true for their owner.
 func Changes(v *state.View, directory string, wanted map[string]Owner, keep func(Owner) bool) (changes []record.Change, err error) {
 	missing := maps.Clone(wanted)
-	err = names.Each(v, record.Site, "", func(row record.Row[Owner]) bool {
+	err = Table.Each(v, record.Site, "", func(row record.Row[Owner]) bool {
 		name, own := strings.CutSuffix(row.Key, key("", directory))
 		switch owner, isWanted := wanted[name]; {
 		case !own:
 		case isWanted && owner == row.Value:
 			delete(missing, name)
 		case !isWanted && !keep(row.Value):
-			changes = append(changes, names.Delete(record.Site, row.Key))
+			changes = append(changes, Table.Delete(record.Site, row.Key))
 		}
 		return true
 	})
 	for _, name := range slices.Sorted(maps.Keys(missing)) {
 		if name != "" && len(name) <= maxBytes {
-			changes = append(changes, names.Put(record.Site, key(name, directory), missing[name]))
+			changes = append(changes, Table.Put(record.Site, key(name, directory), missing[name]))
 		}
 	}
 	return changes, err

@@ -1,5 +1,5 @@
-// Package accesspath is the one list of all ways into an account or to its mail. A feature that adds
-// such a way adds a row to kinds.go.
+// Package accesspath lists and ends the ways into an account or to its mail: the account's credentials
+// (kinds.go), and every reach.Way of the features that a user can create.
 //
 // # Data flow
 //

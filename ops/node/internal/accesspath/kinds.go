@@ -2,13 +2,19 @@ package accesspath
 
 import (
 	"context"
+	"slices"
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/authority"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
+	"github.com/quorumail/quorumail/ops/moving/fetching"
 	"github.com/quorumail/quorumail/ops/node/internal/urlkeys"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
+	"github.com/quorumail/quorumail/protocol/jmap/submission"
 	"github.com/quorumail/quorumail/protocol/web/access"
+	"github.com/quorumail/quorumail/protocol/web/oidc"
 	"github.com/quorumail/quorumail/store/calstore"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -34,46 +40,67 @@ type kind struct {
 	// end ends one path. It may return store.ErrNotFound if the path has ended already.
 	end     func(*List, context.Context, *storepb.Account, path) error
 	endedBy Event
-	// droppedMemos is the kind of its memos if a restore ends it. A restore keeps what users and
-	// their mail clients need to go on working.
-	droppedMemos string
+	// table holds its paths, if they are records. Its lifecycle says whether a restore ends them.
+	table record.Declaration
 	// parallel says that its paths do not share a record, so that many can be ended at once.
 	parallel bool
 }
 
 // kinds returns the list in the order of ending. The password comes first: without it no session,
 // token or passkey is accepted, and no new credential can be created. App passwords follow, after
-// which nobody is logged in who could restore the rest.
-func kinds() []kind {
-	return []kind{
+// which nobody is logged in who could restore the rest. Ways that have no place in this order come last.
+func kinds(ways []*reach.Way) []kind {
+	factors := reach.TableIn(access.Tables, "second-factor")
+	list := []kind{
 		{name: "password", find: findPassword, end: (*List).endPassword},
-		{name: "single_sign_on", find: findSingleSignOn, end: (*List).blockSingleSignOn},
+		{name: "single_sign_on", find: findSingleSignOn, end: (*List).blockSingleSignOn, table: oidc.Bindings.Declaration()},
 		{name: "app_password", find: findAppPasswords, end: (*List).removeCredential, parallel: true},
-		{name: "session", find: findSessions, end: (*List).revokeGrant, parallel: true, endedBy: Suspension | Removal, droppedMemos: access.SessionMemos},
-		{name: "token", find: findTokens, end: (*List).revokeGrant, parallel: true},
-		{name: "token", find: findSendTokens, end: (*List).revokeGrant, parallel: true, droppedMemos: access.SendTokenMemos},
-		{name: "admin_token", find: findAdminTokens, end: (*List).revokeAdminToken, parallel: true, endedBy: Removal | ownerRequest, droppedMemos: authority.TokenMemos},
-		{name: "passkey", find: findPasskeys, end: (*List).resetFactors},
-		{name: "authenticator_app", find: findAuthenticatorApp, end: (*List).resetFactors},
-		{name: "recovery_codes", find: findRecoveryCodes, end: (*List).resetFactors},
-		{name: "recovery_address", find: findRecoveryAddress, end: (*List).removeRecoveryAddress, endedBy: Removal},
-		{name: "reset_links", find: findResetLinks, end: (*List).revokeResetLinks, endedBy: Suspension | Removal, droppedMemos: access.ResetLinkMemos},
-		{name: "forwarding", find: findForwarding, end: (*List).endForwarding, endedBy: ownerRequest},
-		{name: "script", find: findScripts, end: (*List).disableScript, endedBy: ownerRequest},
+		{name: "session", find: findSessions, end: (*List).revokeGrant, parallel: true, endedBy: Suspension | Removal, table: reach.TableIn(access.Tables, access.SessionMemos)},
+		{name: "token", find: findTokens, end: (*List).revokeGrant, parallel: true, table: reach.TableIn(access.Tables, "web-token")},
+		{name: "token", find: findSendTokens, end: (*List).revokeGrant, parallel: true, table: reach.TableIn(access.Tables, access.SendTokenMemos)},
+		{name: "admin_token", find: findAdminTokens, end: (*List).revokeAdminToken, parallel: true, endedBy: Removal | ownerRequest, table: reach.TableIn(authority.Tables, authority.TokenMemos)},
+		{name: "passkey", find: findPasskeys, end: (*List).resetFactors, table: factors},
+		{name: "authenticator_app", find: findAuthenticatorApp, end: (*List).resetFactors, table: factors},
+		{name: "recovery_codes", find: findRecoveryCodes, end: (*List).resetFactors, table: factors},
+		kindOf(reach.RecoveryAddresses, Removal),
+		{name: "reset_links", find: findResetLinks, end: (*List).revokeResetLinks, endedBy: Suspension | Removal, table: reach.TableIn(access.Tables, access.ResetLinkMemos)},
+		kindOf(reach.Forwarding, 0),
+		kindOf(reach.Scripts, 0),
 		{name: "scheduled_mail", find: findScheduledMail, end: (*List).cancelScheduledMail, endedBy: ownerRequest},
-		{name: "share", find: findShares, end: (*List).endShare, parallel: true, endedBy: ownerRequest},
-		{name: "calendar_share", find: findCalendarShares, end: (*List).endCalendarShare, endedBy: ownerRequest},
-		{name: "calendar_link", find: findCalendarLinks, end: (*List).endCalendarLink, parallel: true, endedBy: Suspension | Removal | ownerRequest, droppedMemos: calstore.Links.Kind},
-		{name: "identity", find: findIdentities, end: (*List).clearIdentity, endedBy: ownerRequest},
-		{name: "push_subscription", find: findPushSubscriptions, end: (*List).unsubscribe, endedBy: Suspension | Removal | ownerRequest, droppedMemos: push.MemoKind},
-		{name: "fetch_source", find: findFetchSources, end: (*List).stopFetchSource, endedBy: Suspension | Removal | ownerRequest},
-		{name: "imap_urls", find: findIMAPURLs, end: (*List).revokeIMAPURLs, endedBy: Suspension | Removal | ownerRequest, droppedMemos: urlkeys.MemoKind},
+		kindOf(reach.FolderShares, 0),
+		kindOf(reach.CalendarShares, 0),
+		{name: "calendar_link", find: findCalendarLinks, end: (*List).endCalendarLink, parallel: true, endedBy: Suspension | Removal | ownerRequest, table: calstore.Links.Declaration()},
+		{name: "identity", find: findIdentities, end: (*List).clearIdentity, endedBy: ownerRequest, table: reach.TableIn(submission.Tables, "jmap-identity")},
+		{name: "push_subscription", find: findPushSubscriptions, end: (*List).unsubscribe, endedBy: Suspension | Removal | ownerRequest, table: reach.TableIn(push.Tables, push.MemoKind)},
+		{name: "fetch_source", find: findFetchSources, end: (*List).stopFetchSource, endedBy: Suspension | Removal | ownerRequest, table: reach.TableIn(fetching.Tables, "fetch-source")},
+		{name: "imap_urls", find: findIMAPURLs, end: (*List).revokeIMAPURLs, endedBy: Suspension | Removal | ownerRequest, table: reach.TableIn(urlkeys.Tables, urlkeys.MemoKind)},
 	}
+	for _, w := range ways {
+		if w.End != nil && !slices.ContainsFunc(list, func(k kind) bool { return k.name == w.Name }) {
+			list = append(list, kindOf(w, 0))
+		}
+	}
+	return list
+}
+
+func kindOf(w *reach.Way, endedBy Event) kind {
+	if !w.OwnPage {
+		endedBy |= ownerRequest
+	}
+	return kind{name: w.Name, find: w.Find, endedBy: endedBy, table: w.Table, parallel: w.Parallel,
+		end: func(l *List, ctx context.Context, a *storepb.Account, p path) error {
+			return w.End(reach.Editor{Store: l.Store, Scripts: l.Scripts, Access: l.Access}, ctx, a, p)
+		}}
+}
+
+// Secures reports whether "account secure" ends paths in a table.
+func (l *List) Secures(table string) bool {
+	return slices.ContainsFunc(kinds(l.Reaches), func(k kind) bool { return k.table.Kind == table })
 }
 
 // kindsEndedBy returns the kinds that an event ends.
-func kindsEndedBy(e Event) (list []kind) {
-	for _, k := range kinds() {
+func (l *List) kindsEndedBy(e Event) (list []kind) {
+	for _, k := range kinds(l.Reaches) {
 		if k.endedBy&e != 0 {
 			list = append(list, k)
 		}
@@ -88,12 +115,4 @@ func (k kind) pathsOf(v *state.View, a *storepb.Account) ([]path, error) {
 		paths[i].Kind, paths[i].Account = k.name, a.Address
 	}
 	return paths, err
-}
-
-// each converts a list to paths.
-func each[T any](list []T, convert func(T) path) (paths []path) {
-	for _, item := range list {
-		paths = append(paths, convert(item))
-	}
-	return paths
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/directory"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
@@ -27,6 +28,7 @@ type List struct {
 	Directory *directory.Directory
 	Access    *access.Keeper
 	Scripts   *scripts.Keeper
+	Reaches   []*reach.Way // of all features
 	Logger    *slog.Logger
 }
 
@@ -41,7 +43,7 @@ const (
 
 // EndFor ends the paths of an account that an event ends.
 func (l *List) EndFor(ctx context.Context, a *storepb.Account, e Event) error {
-	_, err := l.endAll(ctx, idOf(a), kindsEndedBy(e))
+	_, err := l.endAll(ctx, idOf(a), l.kindsEndedBy(e))
 	return err
 }
 

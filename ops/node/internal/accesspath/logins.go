@@ -8,6 +8,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/authority"
 	"github.com/quorumail/quorumail/ops/directory"
+	"github.com/quorumail/quorumail/ops/internal/people/reach"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -57,17 +58,17 @@ func (l *List) removeCredential(ctx context.Context, a *storepb.Account, p path)
 
 func findSessions(v *state.View, a *storepb.Account) ([]path, error) {
 	o, err := access.Stored(v, idOf(a))
-	return each(o.Sessions, grantPath), err
+	return reach.Paths(o.Sessions, grantPath), err
 }
 
 func findTokens(v *state.View, a *storepb.Account) ([]path, error) {
 	o, err := access.Stored(v, idOf(a))
-	return each(slices.DeleteFunc(o.Tokens, func(g access.Grant) bool { return g.SendOnly }), grantPath), err
+	return reach.Paths(slices.DeleteFunc(o.Tokens, func(g access.Grant) bool { return g.SendOnly }), grantPath), err
 }
 
 func findSendTokens(v *state.View, a *storepb.Account) ([]path, error) {
 	o, err := access.Stored(v, idOf(a))
-	return each(slices.DeleteFunc(o.Tokens, func(g access.Grant) bool { return !g.SendOnly }), grantPath), err
+	return reach.Paths(slices.DeleteFunc(o.Tokens, func(g access.Grant) bool { return !g.SendOnly }), grantPath), err
 }
 
 func grantPath(g access.Grant) path {
@@ -84,7 +85,7 @@ func (l *List) revokeGrant(ctx context.Context, a *storepb.Account, p path) erro
 
 func findAdminTokens(v *state.View, a *storepb.Account) ([]path, error) {
 	tokens, err := authority.TokensOf(v, idOf(a))
-	return each(tokens, func(t admin.Token) path { return path{ID: t.ID, Name: t.Name} }), err
+	return reach.Paths(tokens, func(t admin.Token) path { return path{ID: t.ID, Name: t.Name} }), err
 }
 
 func (l *List) revokeAdminToken(ctx context.Context, a *storepb.Account, p path) error {
@@ -93,7 +94,7 @@ func (l *List) revokeAdminToken(ctx context.Context, a *storepb.Account, p path)
 
 func findPasskeys(v *state.View, a *storepb.Account) ([]path, error) {
 	o, err := access.Stored(v, idOf(a))
-	return each(o.Passkeys, func(p access.Passkey) path { return path{ID: p.ID, Name: p.Label} }), err
+	return reach.Paths(o.Passkeys, func(p access.Passkey) path { return path{ID: p.ID, Name: p.Label} }), err
 }
 
 func findAuthenticatorApp(v *state.View, a *storepb.Account) ([]path, error) {
@@ -114,4 +115,16 @@ func findRecoveryCodes(v *state.View, a *storepb.Account) ([]path, error) {
 // resetFactors removes all 2FA methods at once, for they share one record.
 func (l *List) resetFactors(ctx context.Context, a *storepb.Account, _ path) error {
 	return l.Access.ResetFactors(ctx, access.Login{Account: idOf(a), Address: a.Address})
+}
+
+// findResetLinks returns one path for all password reset links of the account.
+func findResetLinks(v *state.View, a *storepb.Account) ([]path, error) {
+	if exist, err := access.HasResetLinks(v, idOf(a)); err != nil || !exist {
+		return nil, err
+	}
+	return []path{{}}, nil
+}
+
+func (l *List) revokeResetLinks(ctx context.Context, a *storepb.Account, _ path) error {
+	return l.Access.RevokeResetLinks(ctx, idOf(a))
 }

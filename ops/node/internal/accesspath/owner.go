@@ -13,7 +13,7 @@ import (
 
 // ForOwner implements selfservice.AccessPaths.
 func (l *List) ForOwner(ctx context.Context, account store.AccountID) ([]selfservice.AccessPath, error) {
-	kinds, list := kindsEndedBy(ownerRequest), []selfservice.AccessPath{}
+	kinds, list := l.kindsEndedBy(ownerRequest), []selfservice.AccessPath{}
 	_, found, err := l.findForOwner(ctx, account, kinds)
 	for _, k := range kinds {
 		for _, p := range found[k.name] {
@@ -25,7 +25,7 @@ func (l *List) ForOwner(ctx context.Context, account store.AccountID) ([]selfser
 
 // EndForOwner implements selfservice.AccessPaths. It ends only a path that ForOwner lists.
 func (l *List) EndForOwner(ctx context.Context, account store.AccountID, kindName, id string) error {
-	kinds := slices.DeleteFunc(kindsEndedBy(ownerRequest), func(k kind) bool { return k.name != kindName })
+	kinds := slices.DeleteFunc(l.kindsEndedBy(ownerRequest), func(k kind) bool { return k.name != kindName })
 	if len(kinds) == 0 {
 		return store.Errorf(store.ErrInvalid, "%.50q is not a kind of access that can be revoked here", kindName)
 	}

@@ -5,15 +5,16 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // EndedByRestore returns the kinds of memos that a restore must drop.
 func EndedByRestore() (memos []string) {
-	for _, k := range kinds() {
-		if k.droppedMemos != "" {
-			memos = append(memos, k.droppedMemos)
+	for _, k := range kinds(nil) {
+		if k.table.Is(record.EndedByRestore) {
+			memos = append(memos, k.table.Kind)
 		}
 	}
 	return memos
@@ -27,9 +28,9 @@ func InBackup(v *state.View) (ended, restored []admin.AccessPath, err error) {
 		return nil, nil, err
 	}
 	ended, restored = []path{}, []path{}
-	for _, k := range kinds() {
+	for _, k := range kinds(nil) {
 		owners, into := accounts, &restored
-		if k.droppedMemos != "" { // the site, too, has such memos: admin tokens that were created on a node
+		if k.table.Is(record.EndedByRestore) { // the site, too, has such memos: admin tokens that were created on a node
 			owners, into = slices.Concat([]*storepb.Account{{}}, accounts), &ended
 		}
 		for _, a := range owners {

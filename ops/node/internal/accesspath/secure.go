@@ -20,7 +20,7 @@ func (l *List) secure(ctx context.Context, r admin.SecureRequest) (admin.Secured
 	if err != nil {
 		return admin.Secured{}, err
 	}
-	ended, err := l.endAll(context.WithoutCancel(ctx), account.ID, kinds())
+	ended, err := l.endAll(context.WithoutCancel(ctx), account.ID, kinds(l.Reaches))
 	if err != nil {
 		return admin.Secured{}, i18n.Errorf(nil, "node.partly-secured", "%s is only partly secured, so run the command again: %w", account.Address, err)
 	}

@@ -5,7 +5,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/internal/statistics"
+	"github.com/quorumail/quorumail/ops/internal/monitoring/statistics"
 	"github.com/quorumail/quorumail/ops/metrics"
 )
 

@@ -13,7 +13,7 @@ import (
 	gosmtp "github.com/emersion/go-smtp"
 
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
-	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"

@@ -1,4 +1,4 @@
-// Package pickup moves the mail of local programs from the spool (ops/internal/maildrop) into the
+// Package pickup moves the mail of local programs from the spool (ops/internal/applications/maildrop) into the
 // cluster.
 //
 // Data flow: on every machine, a Pickup reads each file and passes it to a Receiver, on the same node

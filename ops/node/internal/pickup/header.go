@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/internal/plaintext"
-	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )

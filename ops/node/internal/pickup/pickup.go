@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
-	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 )
 
 const (

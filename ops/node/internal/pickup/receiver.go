@@ -22,7 +22,10 @@ type progress struct {
 
 // records outlast any outage of a machine that has not deleted its file yet. The TTL only collects
 // those that a crash kept from being released.
-var records = record.Table[progress]{Kind: "sendmail", TTL: 5 * 365 * 24 * time.Hour}
+var records = record.Declare[progress]("sendmail", record.OfSite, record.Ledger).Expiring(5 * 365 * 24 * time.Hour)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{records}
 
 // releasedTTL outlasts any attempt that is still in flight on another store node.
 const releasedTTL = 24 * time.Hour

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/spool"
-	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 )
 
 // Method names the stream between members.

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/peercall"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -21,22 +21,8 @@ const (
 
 // ServeDNSPlans answers the witnesses and replicas. Call it when the name server is open.
 func (s *Site) ServeDNSPlans() {
-	serveDNS(s.Cluster, methodDNSPlan, s.Planner.Records)
-	serveDNS(s.Cluster, methodDNSCheck, s.Planner.Check)
-}
-
-func serveDNS[T any](c *cluster.Node, method string, f func(context.Context, admin.DNSRequest) (T, error)) {
-	c.Handle(method, func(ctx context.Context, _ cluster.ServerID, raw []byte) ([]byte, error) {
-		var req admin.DNSRequest
-		if err := json.Unmarshal(raw, &req); err != nil {
-			return nil, err
-		}
-		res, err := f(ctx, req)
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(res)
-	})
+	s.Cluster.Handle(methodDNSPlan, peercall.Serve(s.Planner.Records))
+	s.Cluster.Handle(methodDNSCheck, peercall.Serve(s.Planner.Check))
 }
 
 // AskStoreNode implements dnsplan.Planner.AskStoreNode.

@@ -12,10 +12,13 @@ import (
 )
 
 var (
-	requests = record.Table[request]{Kind: state.HashRequestMemo}
+	requests = record.Declare[request](state.HashRequestMemo, record.OfSite, record.Transient)
 	// reports has one record for each node, under its id. Those of removed nodes expire.
-	reports = record.Table[report]{Kind: "replica-hash", TTL: 90 * 24 * time.Hour}
+	reports = record.Declare[report]("replica-hash", record.OfSite, record.Transient).Expiring(90 * 24 * time.Hour)
 )
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{requests, reports}
 
 // request begins a round: every node hashes its state as of the command that writes it.
 type request struct {

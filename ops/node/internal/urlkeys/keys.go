@@ -20,7 +20,10 @@ const MemoKind = "urlauth-keys"
 // maxKeys bounds the mailboxes for which one account has keys. A key takes about 100 bytes.
 const maxKeys = 256
 
-var keyrings = record.Table[keyring]{Kind: MemoKind}
+var keyrings = record.Declare[keyring](MemoKind, record.OfAccount, record.Session)
+
+// Tables lists the tables of this package.
+var Tables = record.Tables{keyrings}
 
 // keyring holds the keys of one account.
 type keyring struct {

@@ -126,6 +126,8 @@ export interface Methods {
   'dns.zone.transfer-key': { request: ZoneNameInput; response: TransferKey };
   'doctor': { request: EmptyInput; response: Diagnosis };
   'domain.add': { request: DomainRequest; response: Empty };
+  'domain.brand.list': { request: EmptyInput; response: BrandListed[] | null };
+  'domain.brand.remove': { request: BrandRequest; response: Empty };
   'domain.brand.set': { request: BrandRequest; response: Empty };
   'domain.brand.show': { request: BrandRequest; response: Brand };
   'domain.list': { request: EmptyInput; response: Domain[] | null };
@@ -156,6 +158,8 @@ export interface Methods {
   'import.forget': { request: AccountRequest; response: Empty };
   'import.known': { request: ImportKnownRequest; response: ImportKnown };
   'invite': { request: InviteRequest; response: InviteResponse };
+  'job.list': { request: EmptyInput; response: PausedJob[] | null };
+  'job.resume': { request: JobRequest; response: PausedJob[] | null };
   'legal-hold.add': { request: LegalHoldRequest; response: Empty };
   'legal-hold.list': { request: LegalHoldQueryInput; response: LegalHold[] | null };
   'legal-hold.release': { request: LegalHoldRequest; response: Empty };
@@ -213,6 +217,7 @@ export interface Methods {
   'replicas.compare': { request: EmptyInput; response: HealthComparison };
   'reports': { request: ReportsRequest; response: Reports };
   'reports.send': { request: EmptyInput; response: ReportsSent };
+  'resource.list': { request: EmptyInput; response: ResourceResource[] | null };
   'restriction.list': { request: EmptyInput; response: Restriction[] | null };
   'restriction.remove': { request: RestrictionRequest; response: Empty };
   'restriction.set': { request: RestrictionRequest; response: Empty };
@@ -291,6 +296,7 @@ export interface Methods {
   'undelete.restore.preview': { request: UndeleteRequest; response: UndeletePlan };
   'upgrade.check': { request: EmptyInput; response: Upgrade };
   'upgrade.finish': { request: EmptyInput; response: Upgrade };
+  'upgrade.orphans': { request: EmptyInput; response: string[] | null };
   'vacation.list': { request: RulesQueryInput; response: Vacation[] | null };
   'vacation.set': { request: VacationRequest; response: Vacation };
   'verify.dismiss': { request: EmptyInput; response: VerifyDismissed };
@@ -1354,6 +1360,11 @@ export type IssuedCertificate = {
   until: string;
 };
 
+export type JobRequest = {
+  all?: boolean;
+  name?: string;
+};
+
 export type KeptAccount = {
   address: string;
   bytes: number;
@@ -1975,6 +1986,11 @@ export type OIDCTest = {
 
 export type PasswordChanged = {
   removed_shares?: Share[];
+};
+
+export type PausedJob = {
+  command?: string;
+  name: string;
 };
 
 export type Profile = {
@@ -3383,6 +3399,12 @@ export type BenchSpent = {
   written_bytes: number;
 };
 
+export type BrandListed = {
+  domain: string;
+  logo?: string;
+  name?: string;
+};
+
 export type HealthBackup = {
   failure?: string;
   messages: number;
@@ -3615,6 +3637,7 @@ export type OfflinePromotionReport = {
   old_site: OfflineOldSiteNode[] | null;
   paused_backup_encrypted: boolean;
   paused_backup_target: string;
+  paused_jobs: PausedJob[] | null;
   promoted_at?: string;
   read_only_tier?: string;
   recovery_point?: string;
@@ -3667,4 +3690,47 @@ export type ReportsSummary = {
   reports: number;
   sources: ReportsSource[] | null;
   stopped: number;
+};
+
+export type ResourceChoice = {
+  label: I18nMessage;
+  value: string;
+};
+
+export type ResourceField = {
+  add_only?: boolean;
+  choices?: ResourceChoice[];
+  default?: string;
+  detail?: boolean;
+  format?: string;
+  hint?: I18nMessage;
+  kept?: boolean;
+  key?: boolean;
+  label: I18nMessage;
+  max?: number;
+  name: string;
+  read_only?: boolean;
+  required?: boolean;
+  secret?: boolean;
+  type: string;
+};
+
+export type ResourceResource = {
+  add?: ResourceVerb;
+  confirm?: boolean;
+  custom_screen?: boolean;
+  empty: I18nMessage;
+  fields: ResourceField[] | null;
+  list: ResourceVerb;
+  name: string;
+  removal?: I18nMessage;
+  remove: ResourceVerb;
+  section: string;
+  set: ResourceVerb;
+  title: I18nMessage;
+};
+
+export type ResourceVerb = {
+  label: I18nMessage;
+  method: string;
 };

@@ -1,3 +1,8 @@
+import { computed } from '@preact/signals';
+import { membersAction } from './mailinglists/Members';
+import { Pending } from './twofactor/Pending';
+import { resources } from './resources/described';
+import { type Extras, resourceScreen } from './resources/screen';
 import { accountsScreen } from './accounts/Accounts';
 import { administratorsScreen } from './administrators/Administrators';
 import { aliasesScreen, groupsScreen } from './aliases/Aliases';
@@ -15,7 +20,6 @@ import { frontEndsScreen } from './frontends/FrontEnds';
 import type { AdminScreen } from './kit';
 import { legalHoldsScreen } from './legalhold/LegalHolds';
 import { lists } from './lists';
-import { mailingListsScreen } from './mailinglists/MailingLists';
 import { migrationScreen } from './migration/Migrations';
 import { nodesScreen } from './nodes/Nodes';
 import { overview } from './overview/Overview';
@@ -24,10 +28,8 @@ import { quarantineScreen, queueScreen } from './queue/Queue';
 import { recallScreen } from './recall/Recall';
 import { reportsScreen } from './reports/Reports';
 import { approvalsScreen } from './restrictions/Approvals';
-import { restrictionsScreen } from './restrictions/Restrictions';
 import { retentionScreen } from './retention/Retention';
 import { rollbackScreen } from './rollback/Rollback';
-import { roomsScreen } from './rooms/Rooms';
 import { scimScreen } from './scim/Scim';
 import { settingsScreen } from './settings/Settings';
 import { sharedScreen } from './shared/Shared';
@@ -38,25 +40,26 @@ import { singleSignOnScreen } from './sso/SingleSignOn';
 import { statisticsScreen } from './statistics/Statistics';
 import { tierScreen } from './tier/Tier';
 import { traceScreen } from './trace/Traces';
-import { twoFactorScreen } from './twofactor/TwoFactor';
 import { undelete } from './undelete/Undelete';
 import { zonesScreen } from './zones/Zones';
+
+type Entry = AdminScreen | Extras | 'other resources';
 
 /**
  * The navigation. The first screen that an administrator may see is where they begin.
  * Groups that are rarely needed start collapsed, so that the others fit on a laptop.
  */
-export const sections: { title?: () => string; collapsed?: boolean; screens: AdminScreen[] }[] = [
-  { screens: [overview(() => screens), statisticsScreen] },
+const layout: { title?: () => string; collapsed?: boolean; screens: Entry[] }[] = [
+  { screens: [overview(() => screens()), statisticsScreen] },
   {
     title: () => t.people,
     screens: [
       accountsScreen,
       aliasesScreen,
       groupsScreen,
-      mailingListsScreen,
+      { resource: 'mailing-list', icon: 'replyAll', action: membersAction },
       sharedScreen,
-      roomsScreen,
+      { resource: 'room', icon: 'calendar' },
       domainsScreen,
     ],
   },
@@ -71,11 +74,12 @@ export const sections: { title?: () => string; collapsed?: boolean; screens: Adm
       policiesScreen,
       forwardingScreen,
       signaturesScreen,
-      restrictionsScreen,
+      { resource: 'restriction', icon: 'lock' },
       approvalsScreen,
       administratorsScreen,
-      twoFactorScreen,
+      { resource: 'two-factor', icon: 'lock', Below: Pending },
       singleSignOnScreen,
+'other resources',
     ],
   },
   {
@@ -107,4 +111,15 @@ export const sections: { title?: () => string; collapsed?: boolean; screens: Adm
   },
 ];
 
-export const screens: AdminScreen[] = sections.flatMap(section => section.screens);
+const isPlaced = (name: string) => layout.some(group => group.screens.some(e => (e as Extras).resource === name));
+
+function screensOf(entry: Entry): AdminScreen[] {
+  const described = resources.value.filter(r => !r.custom_screen);
+  if (entry === 'other resources') return described.filter(r => !isPlaced(r.name)).map(r => resourceScreen(r));
+  if ('id' in entry) return [entry];
+  return described.filter(r => r.name === entry.resource).map(r => resourceScreen(r, entry));
+}
+
+export const sections = computed(() => layout.map(group => ({ ...group, screens: group.screens.flatMap(screensOf) })));
+
+export const screens = (): AdminScreen[] => sections.value.flatMap(section => section.screens);

@@ -1,4 +1,4 @@
-// What the server has found out about a message: see packages ops/internal/mailcheck and deception.
+// What the server has found out about a message: see packages ops/internal/phishing/mailcheck and deception.
 import { loadCards } from '../contacts/cards';
 import { isContact } from '../contacts/known';
 import { call } from '../core/jmap';

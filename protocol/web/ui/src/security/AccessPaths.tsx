@@ -18,6 +18,9 @@ export function describeKind(kind: string): [title: string, effect: string] {
     script: [t.sendingFilters, t.filtersEnd],
     identity: [t.identityCopies, t.identityCopiesEnd],
     scheduled_mail: [t.scheduledMail, t.scheduledMailEnds],
+    waiting_mail: [t.waitingMail, t.scheduledMailEnds],
+    waiting_invitation: [t.waitingInvitation, t.scheduledMailEnds],
+    auto_reply: [t.autoReply, t.stopsWorking],
     push_subscription: [t.pushSubscription, t.stopsWorking],
     fetch_source: [fetching.pathTitle, fetching.pathEnds],
     imap_urls: [t.imapLinks, t.stopsWorking],
@@ -39,7 +42,7 @@ function folderName(name: string) {
 
 /** Returns the name of an access path in the reader's language and time zone. */
 export function nameOf({ kind, name = '' }: { kind: string; name?: string }) {
-  if (kind === 'scheduled_mail') return longDate(name);
+  if (['scheduled_mail', 'waiting_mail', 'waiting_invitation'].includes(kind)) return longDate(name);
   return kind === 'share' ? folderName(name) : name;
 }
 

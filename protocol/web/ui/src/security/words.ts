@@ -85,6 +85,9 @@ export const t = words('security', {
   identityCopiesEnd: 'These addresses will no longer be added to your messages.',
   scheduledMail: 'Scheduled message',
   scheduledMailEnds: 'The message will not be sent.',
+  waitingMail: 'Message waiting for approval',
+  waitingInvitation: 'Unsent calendar invitation or reply',
+  autoReply: 'Auto-reply',
   pushSubscription: 'Push notifications',
   adminToken: 'Admin API token',
 

@@ -1,4 +1,4 @@
-// The directory, as far as the user may see it: see package ops/internal/colleagues.
+// The directory, as far as the user may see it: see package ops/internal/people/colleagues.
 import { signal } from '@preact/signals';
 import { call, limit } from '../core/jmap';
 import type { Address } from '../core/types';

@@ -73,7 +73,7 @@ export const t = words('admin.accounts', {
   takenOver: 'Compromised account',
   secure: 'Secure this account',
   secureHint:
-    'Revokes the password, app passwords, 2FA, sessions, tokens, shares and forwarding, and cancels scheduled mail. No mail is deleted.',
+    'Revokes the password, app passwords, 2FA, sessions, tokens, shares, forwarding and the auto-reply, and cancels scheduled mail, unsent invitations and mail that waits for approval. No stored mail is deleted.',
   secureIt: 'Secure {1}?',
   locksOwnerOut: 'The user cannot log in until the password is reset.',
   locksYouOut: 'This is your own account: you cannot log in until another administrator resets your password.',

@@ -9,7 +9,7 @@ import {
 
 const t = words('admin.aliases', {
   description: 'Description',
-  removal: 'Mail to this address will no longer be delivered to its recipients. No accounts are removed.',
+  removal: 'Mail to this address will no longer be delivered to its recipients. No accounts are removed. The retention rules and other policies of a group are deleted with it.',
   outside: 'External recipients',
   more: 'and {1} more',
 });

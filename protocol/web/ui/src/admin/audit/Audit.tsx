@@ -3,6 +3,7 @@ import type { AuditQueryInput } from '../api.gen';
 import {
   Badge, labelFor, Noted, pageSize, read, SearchField, Select, Show, Table, terms, TextField, useCursor, useFields, useFresh, useSettled, verbatim, when, type AdminScreen, type Tone,
 } from '../kit';
+import { methodLabels } from '../resources/described';
 import { describe } from './details';
 import { deeds, outcomes, t, ways } from './words';
 
@@ -22,7 +23,7 @@ function Audit() {
         <summary>{t.filters}</summary>
         <div class="columns">
           <TextField label={t.who} {...verbatim} {...field('who')} />
-          <Select label={t.what} options={[['', terms.all], ...Object.entries(deeds).sort(([, a], [, b]) => a.localeCompare(b, locale.value))]} {...field('method')} />
+          <Select label={t.what} options={[['', terms.all], ...Object.entries({ ...deeds, ...methodLabels() }).sort(([, a], [, b]) => a.localeCompare(b, locale.value))]} {...field('method')} />
           <Select label={t.outcome} options={[['', terms.all], ...Object.entries(outcomes)]} {...field('outcome')} />
           <TextField label={terms.domain} {...verbatim} {...field('domain')} />
           <TextField label={t.since} type="date" {...field('since')} />
@@ -51,7 +52,7 @@ function Page({ filter }: { filter: AuditQueryInput }) {
         <Table rows={entries} empty={terms.noMatch} columns={[
           [terms.time, e => <Noted note={e.node}>{when(e.time)}</Noted>],
           [t.who, e => <Noted note={[ways[e.via ?? ''], e.from].filter(Boolean).join(', ')}>{e.who}</Noted>],
-          [t.what, e => <Noted note={e.details ? <span title={e.text}>{describe(e.details, e.method)}</span> : e.text}>{deeds[e.method] ?? e.method} <b>{e.subject}</b></Noted>],
+          [t.what, e => <Noted note={e.details ? <span title={e.text}>{describe(e.details, e.method)}</span> : e.text}>{deeds[e.method] ?? methodLabels()[e.method] ?? e.method} <b>{e.subject}</b></Noted>],
           [t.outcome, e => <Badge tone={tones[e.outcome]}>{labelFor(outcomes, e.outcome)}</Badge>],
         ]} />
         {pager(next)}

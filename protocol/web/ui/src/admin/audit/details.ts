@@ -1,8 +1,9 @@
 // What was asked for, in the words of the screens where it is done.
 import { locale, size } from '../../core/format';
-import { labelFor, terms } from '../kit';
+import { labelFor, terms, translate } from '../kit';
 import { actions, directions, encryptions, fields, ways } from '../policies/words';
 import { actionNames } from '../queue/words';
+import { auditedField } from '../resources/described';
 import { fieldNames, t } from './words';
 
 const secondsOfDay = 86_400;
@@ -21,7 +22,8 @@ function valueOf(field: string, value: unknown): string {
   return labelFor(choicesOf(field) ?? {}, String(value ?? ''));
 }
 
-const fieldName = (method: string, field: string) => fieldNames[`${method}.${field}`] ?? labelFor(fieldNames, field);
+const fieldName = (method: string, field: string) =>
+  translate(auditedField(method, field)?.label, fieldNames[`${method}.${field}`] ?? labelFor(fieldNames, field));
 
 export const describe = (details: object, method = '') =>
   Object.entries(details).map(([field, value]) => `${fieldName(method, field)}: ${valueOf(field, value) || t.empty}`).join(' · ');

@@ -21,7 +21,7 @@ export const t = words('admin.domains', {
   suspended: 'Suspended',
   suspendedHint: 'Incoming mail is deferred, so senders retry later.',
   active: 'Active',
-  removal: 'Mail for this domain will be rejected. Remove its accounts, aliases and groups first.',
+  removal: 'Mail for this domain will be rejected. Its policies will be deleted. Remove its accounts, aliases and groups first.',
 
   dns: 'DNS records',
   dnsHint: 'Add these records at your DNS provider. Changes can take a few hours to propagate.',

@@ -18,7 +18,7 @@ import {
 } from '../kit';
 import { t } from './words';
 
-export const showMembers = (address: string) =>
+const showMembers = (address: string) =>
   ask(close => (
     <Dialog title={address} onClose={() => close()} wide>
       <Members address={address} />
@@ -68,3 +68,8 @@ function Members({ address }: { address: string }) {
     </Show>
   );
 }
+
+export const membersAction = (list: { address?: string }) => ({
+  label: t.members,
+  run: () => showMembers(list.address ?? ''),
+});

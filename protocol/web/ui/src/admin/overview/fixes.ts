@@ -58,6 +58,7 @@ const places: Record<string, string[]> = {
   'gossip.address': [],
   'gossip.shut': [],
   'import.hashes': ['lists'],
+  'job.paused': [],
   'learning.fails': ['spam'],
   'mail-webhook.dropped': [],
   'mail-webhook.failing': [],

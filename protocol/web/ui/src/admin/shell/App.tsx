@@ -8,6 +8,7 @@ import { Gate } from '../../shell/Gate';
 import { ScreenView, useArrival, useTitle } from '../../shell/ScreenView';
 import { t as shell } from '../../shell/words';
 import { Copyable, Dialogs, Icon, me, Pending, read, Toasts, useLoad, type AdminScreen, type ApiError, type Loaded } from '../kit';
+import { resources } from '../resources/described';
 import { Sidebar, TopBar } from './Navigation';
 import { myScreens } from './places';
 import { t } from './words';
@@ -15,7 +16,10 @@ import { t } from './words';
 async function identify() {
   const before = me.peek()?.name;
   try {
-    me.value = await read('whoami');
+    const identity = await read('whoami');
+    // During an upgrade, an older node may get this request. The other screens work without it.
+    if (!resources.peek().length && identity.methods?.includes('resource.list')) resources.value = await read('resource.list').catch(() => []);
+    me.value = identity;
   } catch (error) {
     me.value = undefined;
     throw error;

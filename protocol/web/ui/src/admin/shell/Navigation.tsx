@@ -14,11 +14,11 @@ import { t } from './words';
 const linksOnPhone = 16;
 
 export function Sidebar() {
-  const expanded = sections.flatMap(section => (section.collapsed ? [] : section.screens));
+  const expanded = sections.value.flatMap(section => (section.collapsed ? [] : section.screens));
   const compact = phone.value && myScreens(expanded).length > linksOnPhone;
   return (
     <nav class="sidebar" aria-label={shell.administration}>
-      {sections.map(({ title, collapsed, screens }) => {
+      {sections.value.map(({ title, collapsed, screens }) => {
         const mine = myScreens(screens);
         return mine.length > 0 && (title ? <NavigationGroup title={title()} screens={mine} compact={compact || !!collapsed} /> : <Links screens={mine} />);
       })}

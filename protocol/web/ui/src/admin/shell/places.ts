@@ -3,7 +3,7 @@ import { href, route } from '../../core/router';
 import { maySee, me } from '../kit';
 import { screens } from '../screens';
 
-export const myScreens = (among = screens) => (me.value ? among.filter(maySee) : []);
+export const myScreens = (among = screens()) => (me.value ? among.filter(maySee) : []);
 
 // The bare address stands for the first screen, and leaves no step of its own for Back to get stuck at.
 effect(() => {

@@ -1,0 +1,113 @@
+package impact
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
+)
+
+func changesIn040() []change {
+	return []change{{
+		code: "orphaned-records", changelog: []string{"Removing a domain or group deletes its policies"},
+		what:    "Policies and other records end with their domain, group or account. Finishing the upgrade deletes those whose owner is already gone, except for groups that an LDAP directory may bring back.",
+		action:  "If you plan to add such a domain or group again, note its policies, and set them again afterwards.",
+		affects: orphanedRecords,
+	}, {
+		code:    "inherited-policies",
+		what:    "According to the audit log, these policies were set for an earlier domain or group with the same name. They stay in force.",
+		action:  "Remove those that you do not want, above all retention rules, which delete mail.",
+		affects: inheritedPolicies,
+	}, {
+		code: "paused-jobs", changelog: []string{"pause the jobs"},
+		what:    "A restored, recovered or promoted cluster pauses fetching, webhooks, certificate renewal and other jobs that act on the outside world.",
+		action:  `Add "quorumail job resume --all" to your recovery procedures.`,
+		affects: always,
+	}, {
+		code: "former-sso-users", changelog: []string{"A former user's single sign-on"},
+		what:   "If an account that never used single sign-on is removed or renamed, a new account at its address cannot use single sign-on until an administrator allows it.",
+		action: `Run "quorumail oidc unbind ADDRESS" after you reuse such an address.`,
+		affects: func(r *reader) []string {
+			return names(ask[[]admin.OIDCProvider](r, store.FormatCompliance, "oidc.list", admin.Empty{}), func(p admin.OIDCProvider) string { return "provider " + p.Name })
+		},
+	}, {
+		code: "more-protected-accounts", changelog: []string{"More accounts are protected"},
+		what:   "Domain administrators and the helpdesk cannot take over the approvers, list owners, list archives, recovery accounts or calendar readers of protected addresses.",
+		action: "Let a site administrator manage these accounts.",
+		affects: func(r *reader) []string {
+			return names(r.roles(), func(role admin.Role) string { return when(!role.Site || role.Helpdesk, role.Address) })
+		},
+	}}
+}
+
+// policy is a setting that 0.3.0 stores under the name of its scope.
+type policy struct {
+	noun, setMethod, scope string
+	variant                string // the folder of a retention rule, or the kind of a signature
+}
+
+func (r *reader) policies() (list []policy) {
+	for _, p := range ask[admin.Retention](r, store.FormatCompliance, "retention.list", admin.Empty{}).Rules {
+		list = append(list, policy{"retention rule", "retention.set", p.Scope, p.Folder})
+	}
+	for _, p := range ask[[]admin.Signature](r, store.FormatCompliance, "signature.list", admin.Empty{}) {
+		list = append(list, policy{p.Kind, "signature.set", p.Scope, strings.TrimPrefix(p.Kind, admin.KindSignature)})
+	}
+	for _, p := range ask[[]admin.Restriction](r, store.FormatCompliance, "restriction.list", admin.Empty{}) {
+		list = append(list, policy{"restriction", "restriction.set", p.Scope, ""})
+	}
+	for _, p := range ask[[]admin.TwoFactorRequirement](r, store.FormatCompliance, "two-factor.list", admin.Empty{}) {
+		list = append(list, policy{"two-factor requirement", "two-factor.require", p.Scope, ""})
+	}
+	return slices.DeleteFunc(list, func(p policy) bool { return p.scope == "site" || strings.HasPrefix(p.scope, "role:") })
+}
+
+func (r *reader) scopeExists(name string) bool {
+	return slices.ContainsFunc(r.domains(), func(d admin.Domain) bool { return d.Name == name }) ||
+		slices.ContainsFunc(r.accounts(), func(a admin.Account) bool { return a.Address == name }) ||
+		slices.ContainsFunc(ask[[]admin.Alias](r, 0, "group.list", admin.Empty{}), func(a admin.Alias) bool { return a.Address == name })
+}
+
+// orphanedRecords can find only the policies if the node is not upgraded yet.
+func orphanedRecords(r *reader) []string {
+	names := ask[[]string](r, store.FormatRecords, "upgrade.orphans", admin.Empty{})
+	if names != nil {
+		return names
+	}
+	for _, p := range r.policies() {
+		if !r.scopeExists(p.scope) {
+			names = append(names, p.noun+" of "+p.scope)
+		}
+	}
+	return slices.Compact(names)
+}
+
+func inheritedPolicies(r *reader) (names []string) {
+	for _, p := range r.policies() {
+		set := r.lastCall(p.setMethod, p.scope, p.variant)
+		if (r.lastCall("domain.remove", p.scope, "").After(set) || r.lastCall("group.remove", p.scope, "").After(set)) && r.scopeExists(p.scope) {
+			names = append(names, p.noun+" of "+p.scope)
+		}
+	}
+	return slices.Compact(names)
+}
+
+// lastCall returns when a method last succeeded for a scope, or zero if the audit log does not say.
+func (r *reader) lastCall(method, scope, variant string) time.Time {
+	for q := (admin.AuditQuery{Method: method, Outcome: admin.OutcomeDone, Limit: 1000}); ; {
+		page := ask[admin.AuditPage](r, store.FormatCompliance, "audit.list", q)
+		for _, e := range page.Entries {
+			logged := strings.TrimPrefix(fmt.Sprint(cmp.Or[any](e.Details["folder"], e.Details["kind"], "")), admin.KindSignature)
+			if strings.EqualFold(strings.TrimPrefix(e.Subject, "@"), scope) && strings.EqualFold(strings.TrimPrefix(logged, `\`), strings.TrimPrefix(variant, `\`)) {
+				return e.Time
+			}
+		}
+		if q.Before = page.Next; q.Before == "" {
+			return time.Time{}
+		}
+	}
+}

@@ -1,0 +1,35 @@
+package calendaradmin
+
+import (
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/resource"
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/directory"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/calstore"
+)
+
+// Rooms describes the rooms and the equipment.
+var Rooms = resource.Of[admin.RoomRequest, admin.Room](resource.Resource{
+	Name: "room", Section: "rooms", Confirm: true,
+	Noun: i18n.New("room.noun", "room"), Title: i18n.New("room.title", "Rooms and equipment"),
+	Empty:   i18n.New("room.none", "No rooms yet. Users book a room by inviting it to a meeting."),
+	Removal: i18n.New("room.removal", "Its calendar and all its bookings will be deleted."),
+	Add:     resource.Verb{Method: "room.add", Summary: "Create a room or a piece of equipment", Label: i18n.New("room.add", "Add room or equipment")},
+	Fields: []resource.Field{
+		resource.AddressKey(),
+		{Name: "name", Label: i18n.New("resource.name", "Name"), Required: true, Normalize: directory.NormalizeText, Usage: "name that users see"},
+		{Name: "equipment", Label: i18n.New("room.equipment", "Equipment"), Hint: i18n.New("room.equipment-hint", "Not a room, but for example a projector or a car.")},
+		{Name: "capacity", Label: i18n.New("room.capacity", "Capacity"), Usage: "number of people that fit in the room"},
+		{Name: "location", Label: i18n.New("room.location", "Location"), Usage: "building or floor"},
+		{Name: "needs_approval", Label: i18n.New("resource.needs-approval", "Needs approval"), Flag: "approval",
+			Hint: i18n.New("room.approval-hint", "A manager answers each request. Otherwise a request is accepted if the time is free.")},
+		{Name: "allow_external", Label: i18n.New("room.allow-external", "Accept bookings from people outside the organization")},
+		{Name: "bookings", Label: i18n.New("room.bookings", "Upcoming bookings")},
+		{Name: "managers", Label: i18n.New("room.managers", "Managers"), Format: resource.Address,
+			Hint: i18n.New("room.managers-hint", "Addresses of accounts, separated by commas. Managers can see and change all bookings.")},
+	},
+	Check: resource.Typed(func(r admin.RoomRequest) error {
+		return editSettings(&calstore.Resource{Managers: make([]store.AccountID, len(*r.Managers))}, r)
+	}),
+})
