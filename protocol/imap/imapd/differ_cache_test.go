@@ -148,6 +148,9 @@ func (c *mailClient) vanished(w []respWord) {
 		if at < 0 {
 			fail("UID %d vanished, which was not there", uid)
 		}
+		if box.mail[at].uid == 0 {
+			c.now.revealed = append(c.now.revealed, uid)
+		}
 		box.mail = slices.Delete(box.mail, at, at+1)
 	}
 }

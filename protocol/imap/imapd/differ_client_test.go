@@ -43,6 +43,7 @@ type reply struct {
 	modseq   uint64                         // the highest that FETCH responses had
 	items    map[uint32]map[string]respWord // by UID: what FETCH responses said
 	earlier  []uint32                       // UIDs of VANISHED (EARLIER)
+	revealed []uint32                       // UIDs that the client first learned from VANISHED without EARLIER
 	found    []uint32                       // by SEARCH
 	searched map[string]string              // what ESEARCH returned; nil: there was none
 	lists    map[string][]string            // attributes of LIST and LSUB, by name

@@ -95,6 +95,11 @@ func (r *mailRun) changes(c *mailClient, rnd *rand.Rand) {
 	since, counted := 1+uint64(rnd.IntN(int(b.modseq))), box.uids()
 	answer := c.do("UID FETCH", fmt.Sprintf("1:* (FLAGS) (CHANGEDSINCE %d VANISHED)", since))
 	b.shown(answer, counted, "FLAGS", since)
+	for _, uid := range answer.revealed { // the client counted these messages without knowing their UIDs
+		if i := slices.Index(counted, 0); i >= 0 {
+			counted[i] = uid
+		}
+	}
 	var want []uint32
 	for _, m := range b.gone {
 		if m.modseq > since && !slices.Contains(counted, m.uid) { // the others are told without EARLIER

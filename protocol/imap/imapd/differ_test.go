@@ -25,6 +25,11 @@ func TestASilentStoreHidesNoChangeOfAnotherMessage(t *testing.T) {
 	agrees(t, t.TempDir(), 1097642256819629882)
 }
 
+// In this sequence a message is announced, and expunged before the client can fetch its UID.
+func TestAnAnnouncedMessageVanishesWithoutEarlier(t *testing.T) {
+	agrees(t, t.TempDir(), 4283695518527211898)
+}
+
 // agrees plays one sequence everywhere.
 func agrees(t *testing.T, dir string, seed uint64) bool {
 	t.Helper()
