@@ -365,3 +365,30 @@ func TestSendAsOfARemovedNamesakeEndsWithTheAccount(t *testing.T) {
 		})
 	}
 }
+
+func TestSendAsOfItsOwnAddressEndsWhenAnAccountMoves(t *testing.T) {
+	for version, want := range map[uint32]string{9: "[an@example.test x@example.test]", store.FormatLifecycles: "[x@example.test]"} {
+		for _, undelete := range []bool{false, true} {
+			b := newBench(t, "")
+			an, list := b.account("an@example.test"), []string{"an@example.test", "x@example.test"}
+			b.editAccount(an, func(op *storepb.PutAccount) { op.Account.MaySendAs = list })
+			renamed := &storepb.Account{Id: an, Address: "new@example.test", MaySendAs: list}
+			move := &storepb.Command{Op: &storepb.Command_PutAccount{PutAccount: &storepb.PutAccount{Rename: true, Account: renamed}}}
+			if undelete {
+				removal := removalOf(an)
+				removal.Version = version
+				b.do(removal)
+				move = returnOf(an, renamed.Address)
+			}
+			move.Version = version
+			b.do(move)
+			b.read(func(v *View) error {
+				a, err := v.AccountByAddress(renamed.Address)
+				if got := fmt.Sprint(a.GetMaySendAs()); got != want {
+					t.Errorf("format %d, undelete %t: it may send as %s, want %s", version, undelete, got, want)
+				}
+				return err
+			})
+		}
+	}
+}

@@ -36,6 +36,7 @@ func (b *batch) detach(r *storepb.RemovedAccount) (err error) {
 	if r.Senders, err = b.removeSendAs(r.Account.Id, m.address); err != nil {
 		return err
 	}
+	b.removeOwnSendAs(r.Account, m.address)
 	r.Settings, err = b.removeFromSettings(m)
 	return err
 }
@@ -269,6 +270,14 @@ func (b *batch) removeSendAs(owner uint64, address string) (senders []uint64, er
 		}
 	}
 	return senders, errors.Join(err, failed)
+}
+
+// removeOwnSendAs removes an account's former address from its own send-as list, where it would apply
+// to the next holder of the address. The caller saves the account.
+func (b *batch) removeOwnSendAs(a *storepb.Account, former string) {
+	if b.cmd.Version >= store.FormatLifecycles {
+		a.MaySendAs = slices.DeleteFunc(slices.Clone(a.MaySendAs), func(address string) bool { return address == former })
+	}
 }
 
 // addSendAs lets an account, which may be a removed one, send as an address.

@@ -32,6 +32,7 @@ func (b *batch) renameAccount(a *storepb.Account, from string) (*storepb.Result,
 			return nil, err
 		}
 	}
+	b.removeOwnSendAs(a, from)
 	b.applied.Revoked = append(b.applied.Revoked, store.AccountID(a.Id)) // sessions know their address
 	return nil, errors.Join(
 		b.dropGrants(whoGroup, a.Address),
