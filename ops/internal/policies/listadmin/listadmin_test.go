@@ -132,3 +132,16 @@ func TestAddressesAtAliasDomainsAndWithDetails(t *testing.T) {
 		t.Errorf("the senders are %v", got)
 	}
 }
+
+func TestADeletedArchiveReturnsOnlyOnRequest(t *testing.T) {
+	s := newSite(t)
+	must(s.add(s.ctx, withArchive(an)))
+	account := must(s.find(s.ctx, team)).ArchiveAccount
+	s.Do(&storepb.Command{Op: &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: uint64(account)}}})
+	if got := must(s.set(s.ctx, admin.MailingListRequest{Address: team, Name: new("Team")})); got.Archive != "" {
+		t.Errorf("a new name created the archive %s", got.Archive)
+	}
+	if got := must(s.set(s.ctx, withArchive())); got.Archive == "" {
+		t.Error("the archive cannot be turned on again")
+	}
+}

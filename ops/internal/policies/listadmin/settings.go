@@ -100,7 +100,7 @@ func (s *Service) set(ctx context.Context, r admin.MailingListRequest) (none adm
 		if err != nil {
 			return err
 		}
-		return s.save(ctx, l)
+		return s.save(ctx, l, r)
 	})
 	if err != nil {
 		return none, err
@@ -108,8 +108,8 @@ func (s *Service) set(ctx context.Context, r admin.MailingListRequest) (none adm
 	return s.summary(ctx, r.Address)
 }
 
-func (s *Service) save(ctx context.Context, l lists.List) error {
-	if l.Archive {
+func (s *Service) save(ctx context.Context, l lists.List, r admin.MailingListRequest) error {
+	if l.Archive && r.Archive != nil { // a change of another setting must not bring back a deleted archive
 		if err := s.openArchive(ctx, &l); err != nil {
 			return err
 		}

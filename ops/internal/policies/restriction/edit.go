@@ -2,6 +2,7 @@ package restriction
 
 import (
 	"cmp"
+	"errors"
 	"net/netip"
 	"slices"
 	"strings"
@@ -34,6 +35,12 @@ func (r *Rule) edit(v *state.View, caller admin.Caller, req admin.RestrictionReq
 		replace(&r.Exempt, req.Exempt, func(text string) (scope.Scope, error) { return parseMember(v, caller, text, r.Exempt) }))
 	if err != nil {
 		return err
+	}
+	if r.SendInternalOnly { // removed approvers are not shown, so the caller cannot know to clear them
+		r.Approvers = slices.DeleteFunc(r.Approvers, func(id store.AccountID) bool {
+			_, err := v.Account(id)
+			return errors.Is(err, store.ErrNotFound)
+		})
 	}
 	return validate(r.SendInternalOnly, len(r.Approvers) > 0, r.ReceiveInternalOnly || len(r.Protocols)+len(r.Networks) > 0)
 }

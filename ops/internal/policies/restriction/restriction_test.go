@@ -327,3 +327,17 @@ func TestAnAdministratorsDecisionIsAuditedWithItsMessage(t *testing.T) {
 		t.Errorf("got %+v", entry)
 	}
 }
+
+func TestRemovedApproversDoNotPreventInternalOnly(t *testing.T) {
+	s := newSite(t)
+	must(s.set(s.ctx, admin.RestrictionRequest{Scope: an, Approvers: names(chi)}))
+	internalOnly := admin.RestrictionRequest{Scope: an, SendInternalOnly: new(true)}
+	if _, err := s.set(s.ctx, internalOnly); !errors.Is(err, store.ErrInvalid) {
+		t.Errorf("while the approver exists: %v", err)
+	}
+	s.Do(&storepb.Command{Op: &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: uint64(s.id[chi])}}})
+	must(s.set(s.ctx, internalOnly))
+	if got := s.queued(an, an, "x@far.test")(); got != "bounced" {
+		t.Errorf("external mail was %s", got)
+	}
+}

@@ -102,7 +102,9 @@ export async function add(resource: Resource, existing: Values[]) {
     async submit({ 'key-local': local, 'key-domain': domain, ...texts }) {
       const name =
         key.format === 'new-address' ? chosenAddress({ local, domain }) : domain || local.trim().toLowerCase();
-      const request = { [key.name]: name, ...byName(inputs, f => parse(f, texts[f.name])) };
+      // "set" may find an object that is newer than the list, or spelled differently: empty fields must not erase it.
+      const given = inputs.filter(f => resource.add || !f.kept || texts[f.name]);
+      const request = { [key.name]: name, ...byName(given, f => parse(f, texts[f.name])) };
       if (existing.some(row => nameOf(resource, row) === nameOf(resource, request))) throw new Error(t.exists);
       return send(verb, request);
     },
