@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/quorumail/quorumail/internal/porttest"
 )
 
 // lines is a log that tests read.
@@ -242,9 +244,10 @@ func TestNodeComesBackAtAnotherAddress(t *testing.T) {
 }
 
 func TestNodeComesBackAtTheSameAddress(t *testing.T) {
-	l := newLab(t, 3)
-	old := l.nodes[2]
-	address := old.Address()
+	l := newLab(t, 2)
+	address := porttest.ReserveWithUDP(t).String()
+	old := l.start("n2", func(c *Config) { c.Listen = address })
+	l.until("all see n2", l.allSee(Alive, "n2"))
 	l.crash(old)
 	l.until("n2 is dead", l.allSee(Dead, "n2"))
 	again := l.start("n2", func(c *Config) { c.Listen = address })
@@ -333,12 +336,7 @@ func TestTakenPortIsSaid(t *testing.T) {
 
 func TestAloneIsNoError(t *testing.T) {
 	l := &lab{t: t, keys: NewKeys()}
-	nobody, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := nobody.Addr().String()
-	nobody.Close()
+	address := porttest.Reserve(t).String()
 	asked := make(chan struct{}, 8)
 	n := l.start("a", func(c *Config) {
 		c.Seeds = func(context.Context, map[string]bool) []string {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/quorumail/quorumail/cluster/clustertest"
+	"github.com/quorumail/quorumail/internal/porttest"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/dev"
 	"github.com/quorumail/quorumail/queue/route/routetest"
@@ -32,7 +32,7 @@ type checker struct {
 // newChecker prepares one that will listen at a free port.
 func newChecker(t testing.TB, args func(dir string, port int) []string) *checker {
 	t.Helper()
-	port := reservePort(t)
+	port := int(porttest.Reserve(t).Port())
 	dir, err := os.MkdirTemp("", "checker") // not the test's own folder: these programs work as users of their own
 	if err != nil {
 		t.Fatal(err)
@@ -44,22 +44,6 @@ func newChecker(t testing.TB, args func(dir string, port int) []string) *checker
 	c := &checker{t: t, args: args(dir, port), port: port, log: filepath.Join(dir, "log")}
 	t.Cleanup(c.kill)
 	return c
-}
-
-// reservePort keeps a port of 127.0.0.1 from others while its program is dead: a socket is bound to it, and never listens.
-func reservePort(t testing.TB) int {
-	t.Helper()
-	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = syscall.Close(fd) })
-	bound := errors.Join(syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}), syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
-	name, err := syscall.Getsockname(fd)
-	if err := errors.Join(bound, err); err != nil {
-		t.Fatal(err)
-	}
-	return name.(*syscall.SockaddrInet4).Port
 }
 
 func (c *checker) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(c.port)) }

@@ -184,7 +184,7 @@ func literal(p *peer, sizeBytes int) {
 // refused is an address where nobody listens.
 func refused(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", "127.0.3.91:0") // on 127.0.0.1, the next listener could get the port
 	if err != nil {
 		t.Fatal(err)
 	}

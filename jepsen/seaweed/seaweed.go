@@ -119,6 +119,6 @@ func (s *Store) tryBucket(ctx context.Context) error {
 // Close kills all servers. Their files stay in the directory.
 func (s *Store) Close() {
 	for _, server := range append(s.added, s.first) {
-		server.kill()
+		server.close()
 	}
 }

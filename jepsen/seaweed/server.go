@@ -18,7 +18,8 @@ import (
 type server struct {
 	weed, dir string
 	args      []string
-	ports     map[string]int // by flag
+	ports     map[string]int   // by flag
+	claims    []net.PacketConn // see claimPort
 
 	process *os.Process
 	exited  chan struct{} // nil before the first start
@@ -29,25 +30,41 @@ type server struct {
 func newServer(weed, dir string, args []string, portFlags ...string) (*server, error) {
 	s := &server{weed: weed, dir: dir, args: append(args, "-dir="+dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1"), ports: map[string]int{}}
 	for _, flag := range portFlags {
-		l, err := listenOnFreePort()
+		claim, err := claimPort()
 		if err != nil {
+			s.close()
 			return nil, err
 		}
-		defer l.Close() // not before all are chosen, or two might be the same
-		s.ports[flag] = l.Addr().(*net.TCPAddr).Port
+		s.claims = append(s.claims, claim)
+		s.ports[flag] = claim.LocalAddr().(*net.UDPAddr).Port
 		s.args = append(s.args, fmt.Sprintf("-%s=%d", flag, s.ports[flag]))
 	}
 	return s, os.MkdirAll(dir, 0o700)
 }
 
-// listenOnFreePort avoids the ports of outgoing connections, which might take one while a server is down.
-func listenOnFreePort() (l net.Listener, err error) {
+// claimPort finds a free TCP port and holds the UDP port of that number, so that no other store chooses
+// it while the server is down. Outgoing connections use higher ports, and test clusters start at 10000.
+func claimPort() (claim net.PacketConn, err error) {
 	for range 100 {
-		if l, err = net.Listen("tcp", fmt.Sprint("127.0.0.1:", 12000+rand.N(6000))); err == nil {
-			break
+		address := fmt.Sprint("127.0.0.1:", 19000+rand.N(1000))
+		if claim, err = net.ListenPacket("udp", address); err != nil {
+			continue
 		}
+		var l net.Listener
+		if l, err = net.Listen("tcp", address); err == nil {
+			return claim, l.Close()
+		}
+		claim.Close()
 	}
-	return l, err
+	return nil, err
+}
+
+// close kills the server and releases its ports.
+func (s *server) close() {
+	s.kill()
+	for _, claim := range s.claims {
+		claim.Close()
+	}
 }
 
 func (s *server) address(flag string) string { return fmt.Sprint("127.0.0.1:", s.ports[flag]) }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/porttest"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -123,12 +124,7 @@ func TestNodeThatDoesNotRunIsUnavailable(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, TokenFile), []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = l.Close()
-	if err := client(t, l.Addr().String(), dir).Call(t.Context(), "echo", question{}, nil); !errors.Is(err, store.ErrUnavailable) || !strings.Contains(err.Error(), "is it running?") {
+	if err := client(t, porttest.Reserve(t).String(), dir).Call(t.Context(), "echo", question{}, nil); !errors.Is(err, store.ErrUnavailable) || !strings.Contains(err.Error(), "is it running?") {
 		t.Errorf("it does not run: %v", err)
 	}
 }

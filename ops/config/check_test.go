@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/quorumail/quorumail/internal/porttest"
 )
 
 // freePorts is a [cluster] and a [listeners] table with ports that are free now.
@@ -24,15 +26,10 @@ func freePorts(t *testing.T) string {
 	t.Helper()
 	b := "[cluster]\n"
 	for i, key := range []string{"listen", "gossip_listen", "smtp", "submission", "submissions", "imap", "imaps", "pop3", "pop3s", "managesieve", "https", "admin"} {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close() // all stay open until the last is chosen, so that none comes twice
 		if i == 2 {
 			b += "[listeners]\n"
 		}
-		b += fmt.Sprintf("%s = %q\n", key, l.Addr())
+		b += fmt.Sprintf("%s = %q\n", key, porttest.ReserveWithUDP(t))
 	}
 	return b
 }

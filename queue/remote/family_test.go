@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"syscall"
 	"testing"
+
+	"github.com/quorumail/quorumail/internal/porttest"
 )
 
 // serve6 is serve at [::1].
@@ -19,17 +21,6 @@ func serve6(t *testing.T, f func(conn net.Conn, br *bufio.Reader)) netip.AddrPor
 	return serveAt(t, l, f)
 }
 
-// closedAt is an address of a family where nobody listens.
-func closedAt(t *testing.T, ip string) netip.AddrPort {
-	t.Helper()
-	l, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
-	if err != nil {
-		t.Skipf("no port at %s: %v", ip, err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).AddrPort()
-}
-
 // TestHostsOfBothFamilies: each is spoken to from the source address of its family, and where the first refuses the other takes the mail.
 func TestHostsOfBothFamilies(t *testing.T) {
 	from := make(chan string, 1)
@@ -38,7 +29,7 @@ func TestHostsOfBothFamilies(t *testing.T) {
 		talk(conn, br, nil)
 	}
 	four, six := serve(t, note), serve6(t, note)
-	no4, no6 := closedAt(t, "127.0.0.1"), closedAt(t, "::1")
+	no4, no6 := porttest.ReserveAt(t, "127.0.0.1"), porttest.ReserveAt(t, "::1")
 	c := newClient(t, Config{Hostname: "client.example", Limits: Limits{Addrs: 2, IdleConnections: -1}, LocalAddrs: []netip.Addr{netip.MustParseAddr("::1"), netip.MustParseAddr("127.0.0.9")}})
 	msg, rcpts := simple(t, "x\r\n")
 	for name, one := range map[string]struct {

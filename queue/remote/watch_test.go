@@ -34,7 +34,7 @@ func TestWatchedAddresses(t *testing.T) {
 		talk(conn, br, map[string]string{"EHLO": "550 5.7.1 not from you", "HELO": "550 5.7.1 not from you"})
 	})
 	takes := serve(t, func(conn net.Conn, br *bufio.Reader) { talk(conn, br, nil) })
-	dead := closedAt(t, "127.0.0.1")
+	dead := closed(t)
 	msg, rcpts := simple(t, "x\r\n")
 	for name, tc := range map[string]struct {
 		addrs, pass []netip.AddrPort

@@ -19,6 +19,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/porttest"
 )
 
 // What every server has.
@@ -141,14 +143,10 @@ func (s *Server) run(input, program string, args ...string) {
 	}
 }
 
-// choosePorts takes an address of loopback from which no client connects, so that the ports are still free after a kill.
+// choosePorts reserves the ports, so that they are still free after a kill.
 func (s *Server) choosePorts() {
-	for scheme, url := range map[string]*string{"ldap://": &s.URL, "ldaps://": &s.SecureURL} {
-		l, err := net.Listen("tcp", host+":0")
-		s.must(err)
-		defer l.Close()
-		*url = scheme + l.Addr().String()
-	}
+	s.URL = "ldap://" + porttest.ReserveAt(s.t, host).String()
+	s.SecureURL = "ldaps://" + porttest.ReserveAt(s.t, host).String()
 }
 
 const host = "127.0.3.89"

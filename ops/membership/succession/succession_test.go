@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/porttest"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/store"
 )
@@ -46,7 +47,7 @@ func newSite(t *testing.T) *site {
 	s := &site{t: t, ca: must(transport.NewCA("test")), nodes: map[cluster.ServerID]*node{}}
 	for _, id := range []cluster.ServerID{"a", "b", "c"} {
 		n := s.newNode(s.ca, id)
-		n.address = s.listen(n, "127.0.0.1:0") // the port stays open, but takes no connection yet
+		n.address = s.listen(n, porttest.Reserve(t).String()) // the port stays open, but takes no connection yet
 		s.nodes[id] = n
 	}
 	return s

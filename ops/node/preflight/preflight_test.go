@@ -8,12 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/porttest"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/queue/route/routetest"
 )
 
 func TestNetworkIsJudgedAsItsRecordsAppear(t *testing.T) {
-	mx, err := net.Listen("tcp", "127.0.0.1:0")
+	mx, err := net.Listen("tcp", porttest.Reserve(t).String())
 	if err != nil {
 		t.Fatal(err)
 	}

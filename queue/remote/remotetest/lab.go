@@ -16,10 +16,11 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/porttest"
 )
 
 // Lab is where servers run.
@@ -80,24 +81,10 @@ func Program(t testing.TB, name, debianPackage string) string {
 	return ""
 }
 
-// reserved holds the results of FreePort until their tests end. The kernel may offer a port again before
-// its server has started, and Postfix uses only the last of two services on one port.
-var reserved sync.Map
-
-// FreePort finds a port of a local address that nobody listens on, and that no running test of this process has.
+// FreePort reserves a port of a local address until the test ends. Nobody listens on it.
 func FreePort(t testing.TB, ip string) netip.AddrPort {
 	t.Helper()
-	l, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
-	if err != nil {
-		t.Skipf("no port at %s: %v", ip, err)
-	}
-	defer l.Close()
-	address := l.Addr().(*net.TCPAddr).AddrPort()
-	if _, taken := reserved.LoadOrStore(address, true); taken {
-		return FreePort(t, ip)
-	}
-	t.Cleanup(func() { reserved.Delete(address) })
-	return address
+	return porttest.ReserveAt(t, ip)
 }
 
 // Path is that of something in the lab.

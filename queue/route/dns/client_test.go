@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 
 	miekg "github.com/miekg/dns"
 
+	"github.com/quorumail/quorumail/internal/porttest"
 	"github.com/quorumail/quorumail/queue/route/dns"
 	"github.com/quorumail/quorumail/queue/route/routetest"
 )
@@ -186,28 +186,10 @@ func TestTheNextServerIsAsked(t *testing.T) {
 		})
 	}
 	t.Run("nobody there", func(t *testing.T) {
-		d := routetest.NewResolver(t, dns.Config{Servers: []string{unused(t), second}})
+		d := routetest.NewResolver(t, dns.Config{Servers: []string{porttest.ReserveWithUDP(t).String(), second}})
 		got, err := d.LookupAddrs(t.Context(), "host.example", dns.IPv4)
 		check(t, "A", got, err, dns.Answer[netip.Addr]{Name: "host.example", Records: addrs("192.0.2.1")})
 	})
-}
-
-// unused is a port of loopback that is free for UDP and for TCP.
-func unused(t *testing.T) string {
-	t.Helper()
-	for range 100 {
-		tcp, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		udp, err := net.ListenPacket("udp", tcp.Addr().String())
-		if _ = tcp.Close(); err == nil {
-			_ = udp.Close()
-			return tcp.Addr().String()
-		}
-	}
-	t.Fatal("no port is free")
-	return ""
 }
 
 // A silent server costs its time, each of them as often as there are attempts, and no more.

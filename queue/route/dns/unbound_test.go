@@ -13,6 +13,7 @@ import (
 
 	miekg "github.com/miekg/dns"
 
+	"github.com/quorumail/quorumail/internal/porttest"
 	"github.com/quorumail/quorumail/queue/route/dns"
 	"github.com/quorumail/quorumail/queue/route/routetest"
 )
@@ -111,7 +112,7 @@ func unbound(t *testing.T, z *signedZone) (addr string) {
 			t.Skip("unbound is not installed (Debian package unbound)")
 		}
 	}
-	zone, addr := strings.Replace(z.serve(), ":", "@", 1), unused(t)
+	zone, addr := strings.Replace(z.serve(), ":", "@", 1), porttest.ReserveWithUDP(t).String()
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		t.Fatal(err)

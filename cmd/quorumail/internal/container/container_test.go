@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/porttest"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/node/identity"
 )
@@ -31,17 +32,11 @@ func TestInitVariablePermitsOneVolumeOnce(t *testing.T) {
 	}
 }
 
-func closedPort() string {
-	server := httptest.NewServer(nil)
-	defer server.Close()
-	return server.Listener.Addr().String()
-}
-
 func TestCreationNeedsEveryPeerToBeEmpty(t *testing.T) {
 	peer := newContainer(t)
 	server := httptest.NewServer(peer.controlHandler())
 	defer server.Close()
-	c := newContainer(t, "QUORUMAIL_CLUSTER_ADVERTISE=127.0.0.1", "QUORUMAIL_PEERS="+closedPort()+","+server.Listener.Addr().String())
+	c := newContainer(t, "QUORUMAIL_CLUSTER_ADVERTISE=127.0.0.1", "QUORUMAIL_PEERS="+porttest.Reserve(t).String()+","+server.Listener.Addr().String())
 	must(t, c.awaitEmptyPeers(t.Context()))
 
 	must(t, os.Mkdir(peer.Config.DataDir, 0o700))
@@ -119,7 +114,7 @@ func TestOnlyAStoppedNamesakeIsReplaced(t *testing.T) {
 		{name: "new", address: "new:7400"},
 		{name: "down", address: "down:7400", control: own.Listener.Addr().String(), id: "2"},
 		{name: "down", address: "down:7400", control: other.Listener.Addr().String(), err: "another container"},
-		{name: "down", address: "down:7400", control: closedPort(), err: "cannot reach"},
+		{name: "down", address: "down:7400", control: porttest.Reserve(t).String(), err: "cannot reach"},
 		{name: "up", address: "up:7400", err: "still running"},
 		{name: "down", address: "new:7400", err: "node replace down"},
 		{name: "new", address: "down:7400", err: "node replace down"},

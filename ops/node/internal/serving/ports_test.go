@@ -5,6 +5,7 @@ import (
 	"net"
 	"testing"
 
+	"github.com/quorumail/quorumail/internal/porttest"
 	"github.com/quorumail/quorumail/ops/config"
 )
 
@@ -15,7 +16,7 @@ func TestAllPortsAreClosedWhenOneIsTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	p := &Ports{Node: &config.Config{Listeners: config.Listeners{SMTP: "127.0.0.1:0", LMTP: taken.Addr().String()}}}
+	p := &Ports{Node: &config.Config{Listeners: config.Listeners{SMTP: porttest.Reserve(t).String(), LMTP: taken.Addr().String()}}}
 	server := func(*tls.Config) (Server, error) { return nil, nil }
 	if _, err := p.openAll([]Listener{{Name: "smtp", Server: server}, {Name: "lmtp", Server: server}}, nil); err == nil {
 		t.Fatal("two programs listen at one port")
