@@ -2,19 +2,11 @@ package imip
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/base64"
-	"fmt"
 	"io"
-	"mime"
-	"slices"
-	"strings"
-	"time"
 
-	"github.com/quorumail/quorumail/internal/plaintext"
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/protocol/smtp"
-	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store/calstore"
 )
 
@@ -46,24 +38,14 @@ func (m *outgoing) author(ctx context.Context) (smtp.Address, error) {
 // compose writes the mail. The submission adds its Message-ID.
 func (m *outgoing) compose(w io.Writer, from smtp.Address, to []smtp.Address) error {
 	subject, text := m.wording()
-	if _, err := io.WriteString(w, m.header(from, to, subject)); err != nil {
-		return err
+	body := compose.PlainText(text)
+	if m.Purpose != calstore.Approval {
+		// Mail clients show their invitation controls for the last alternative, if it is no attachment.
+		// RFC 6047 §2.4: method must repeat METHOD. Base64 also preserves a line that is folded within a character.
+		body = compose.Multipart("alternative", body, compose.Part{Encoding: compose.Base64, Open: compose.String(string(m.calendarData())),
+			Type: "text/calendar; charset=utf-8" + compose.Param("method", m.object.Root.Keyword("METHOD"))})
 	}
-	if m.Purpose == calstore.Approval {
-		return letter.WriteText(w, text)
-	}
-	// Mail clients show their invitation controls for the last alternative, if it is no attachment.
-	boundary := "=_" + rand.Text()
-	if _, err := fmt.Fprintf(w, "Content-Type: multipart/alternative; boundary=\"%s\"\r\n\r\n--%[1]s\r\n", boundary); err != nil {
-		return err
-	}
-	if err := letter.WriteText(w, text); err != nil {
-		return err
-	}
-	// RFC 6047 §2.4: method must repeat METHOD. Base64 also preserves a line that is folded within a character.
-	_, err := fmt.Fprintf(w, "\r\n--%s\r\nContent-Type: text/calendar; charset=utf-8; method=%s\r\nContent-Transfer-Encoding: base64\r\n\r\n%s--%[1]s--\r\n",
-		boundary, m.object.Root.Keyword("METHOD"), base64Lines(m.calendarData()))
-	return err
+	return compose.Write(w, m.header(from, to, subject), body)
 }
 
 // calendarData has a VTIMEZONE for each TZID. CalDAV clients may omit them, but Outlook needs them.
@@ -76,7 +58,7 @@ func (m *outgoing) calendarData() []byte {
 func (m *outgoing) header(from smtp.Address, to []smtp.Address, subject string) string {
 	var recipients []string
 	for _, a := range to {
-		recipients = append(recipients, "<"+a.Wire(false)+">")
+		recipients = append(recipients, a.Wire(false))
 	}
 	name := m.account.DisplayName
 	owner, err := smtp.ParseAddress(m.From)
@@ -84,40 +66,19 @@ func (m *outgoing) header(from smtp.Address, to []smtp.Address, subject string) 
 	if !isOwn && from.Canonical() != m.account.Address {
 		name = m.speaker().Param("CN")
 	}
-	fields := []string{"From: " + mailbox(name, from), "To: " + strings.Join(recipients, ",\r\n "), "Subject: " + letter.EncodeField(subject),
-		"Date: " + m.cfg.Now().In(m.cfg.Zone()).Format(time.RFC1123Z), "MIME-Version: 1.0"}
+	fields := compose.Field("From", compose.Mailbox(oneLine(name), from.Wire(false))) + compose.Addresses("To", recipients...) +
+		compose.Text("Subject", subject) + compose.Date("Date", m.cfg.Now().In(m.cfg.Zone()))
 	if !isOwn && err == nil && from.Canonical() == m.account.Address {
-		fields = append(fields, "Reply-To: "+mailbox("", owner))
+		fields += compose.Addresses("Reply-To", owner.Wire(false))
 	}
 	switch { // RFC 3834 §5
 	case m.Automatic && m.Purpose == calstore.Reply:
-		fields = append(fields, "Auto-Submitted: auto-replied")
+		fields += compose.Field("Auto-Submitted", "auto-replied")
 	case m.Automatic:
-		fields = append(fields, "Auto-Submitted: auto-generated")
+		fields += compose.Field("Auto-Submitted", "auto-generated")
 	}
 	if m.Applied {
-		fields = append(fields, appliedField+": yes")
+		fields += compose.Field(appliedField, "yes")
 	}
-	return strings.Join(fields, "\r\n") + "\r\n"
-}
-
-// mailbox returns an address with its display name, which may be empty.
-func mailbox(name string, a smtp.Address) string {
-	address := "<" + a.Wire(false) + ">"
-	switch name = oneLine(name); {
-	case name == "":
-		return address
-	case plaintext.IsASCII(name):
-		return plaintext.Quote(name) + " " + address
-	}
-	// The Q encoding would leave commas and quotes, which a phrase must not have (RFC 2047 §5).
-	return strings.ReplaceAll(mime.BEncoding.Encode("utf-8", name), "?= =?", "?=\r\n =?") + "\r\n " + address
-}
-
-func base64Lines(data []byte) (text []byte) {
-	const lineBytes = 57 // 76 characters (RFC 2045 §6.8)
-	for line := range slices.Chunk(data, lineBytes) {
-		text = append(base64.StdEncoding.AppendEncode(text, line), "\r\n"...)
-	}
-	return text
+	return fields
 }
