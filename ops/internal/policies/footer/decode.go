@@ -3,7 +3,6 @@ package footer
 import (
 	"errors"
 	"io"
-	stdmime "mime"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -11,29 +10,26 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/transform"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
 // windowBytes is how much of a part's decoded text is searched for quoted text.
 const windowBytes = 1 << 20
 
-// maxTypeBytes keeps a Content-Type field within a line (RFC 5322 §2.1.1).
-const maxTypeBytes = 900
-
 // text is the content of a part in UTF-8.
 type text struct {
-	part        *mime.Part
-	window      string
-	rest        io.Reader // nil if the window is everything
-	contentType string    // for the rewritten part
+	part   *mime.Part
+	window string
+	rest   io.Reader // nil if the window is everything
 }
 
 // decode reads the start of a part. It returns errUnreadable if a conversion would lose text.
 func (p *plan) decode(part *mime.Part) (*text, error) {
-	t := &text{part: part, contentType: typeInUTF8(part)}
+	t := &text{part: part}
 	label := part.Param("charset")
 	if !slices.Contains([]string{"7bit", "8bit", "binary", "base64", "quoted-printable"}, part.Encoding) ||
-		label != "" && !mime.KnownCharset(label) || t.contentType == "" || len(t.contentType) > maxTypeBytes {
+		label != "" && !mime.KnownCharset(label) {
 		return nil, errUnreadable
 	}
 	r, charset := mime.DecodeText(part, mime.DecodeTransfer(part.Encoding, p.section(part.BodyStart, part.End)))
@@ -64,14 +60,15 @@ func (p *plan) checkUTF8(part *mime.Part) error {
 	return err
 }
 
-// typeInUTF8 returns the part's Content-Type with the charset replaced, or "" if it is invalid.
-func typeInUTF8(part *mime.Part) string {
-	params := map[string]string{}
-	for _, p := range part.Params {
-		params[p.Name] = p.Value
+// contentType returns the part's Content-Type with the charset replaced.
+func (t *text) contentType() string {
+	value := "text/" + t.part.Subtype + "; charset=utf-8"
+	for _, p := range t.part.Params {
+		if p.Name != "charset" {
+			value += compose.Param(p.Name, p.Value)
+		}
 	}
-	params["charset"] = "utf-8"
-	return stdmime.FormatMediaType(part.Type+"/"+part.Subtype, params)
+	return value
 }
 
 func (t *text) isHTML() bool { return t.part.Subtype == "html" }

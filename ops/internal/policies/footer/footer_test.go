@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumail/quorumail/internal/compose"
+	"github.com/quorumail/quorumail/internal/compose/composetest"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -159,7 +161,7 @@ func TestEncodings(t *testing.T) {
 
 func TestFlowedText(t *testing.T) {
 	out, _ := insert(t, wire("Content-Type: text/plain; format=flowed; delsp=yes\n\nOne \ntwo\n"), Footer{Text: "-- \nAn \n> Sales\nFrom Huế"})
-	if got := leaves(t, out)[0].text; got != wire("One \ntwo\n\n-- \nAn\n > Sales\n From Huế\n") || !strings.Contains(out, "delsp=yes; format=flowed") {
+	if got := leaves(t, out)[0].text; got != wire("One \ntwo\n\n-- \nAn\n > Sales\n From Huế\n") || !strings.Contains(out, "format=flowed; delsp=yes") {
 		t.Errorf("got %q", out)
 	}
 }
@@ -251,4 +253,34 @@ func FuzzInsert(f *testing.F) {
 	}
 	// The SMTP server has repaired the line ends.
 	f.Fuzz(func(t *testing.T, message string) { checkRewrite(t, wire(strings.ReplaceAll(message, "\r", ""))) })
+}
+
+func TestDerivedTextKeepsLinks(t *testing.T) {
+	for markup, want := range map[string]string{
+		`See <A HREF="https://x.vn/Terms?a=1&amp;b=2">our <b>terms</b></A>.`:         "See our terms <https://x.vn/Terms?a=1&b=2>.",
+		`<a href="https://x.vn/">x.vn</a>, <a href="mailto:{address}">{address}</a>`: "x.vn, an@x.vn",
+		`<a href="tel:+8412">+84 12</a> <a href="#top">up</a> <a name=n>here</a>`:    "+84 12 up here",
+		`<a href="https://x.vn/a b"><img src="https://x.vn/l.png" alt="Shop"></a>`:   "Shop <https://x.vn/a%20b>",
+		`<a href="https://x.vn/1">one<a href="mailto:{address}"> two`:                "one <https://x.vn/1> two <mailto:an@x.vn>",
+		`An<br><a href="https://x.vn/{title}">dropped</a>`:                           "An",
+	} {
+		f := Template{HTML: markup}.Fill(map[string]string{"address": "an@x.vn"})
+		if f.Text != want {
+			t.Errorf("%s: got %q, want %q", markup, f.Text, want)
+		}
+		if !newIndex(readPlain("> " + f.Text).lines).contains(f) {
+			t.Errorf("%s is not recognised in a reply", markup)
+		}
+	}
+}
+
+func TestRewrittenMessagesAreValid(t *testing.T) {
+	var all []string
+	for i, text := range composetest.Texts() {
+		header := "From: an@x.vn\r\nDate: Sat, 05 Dec 2026 10:00:00 +0700\r\n" +
+			compose.Content("text/plain; a=b; a=c"+compose.Param("title", text), []string{"", compose.Base64}[i%2])
+		out, _ := insert(t, header+"\r\nYWJj\r\n", Footer{Text: strings.ToValidUTF8(text, "")})
+		all = append(all, out)
+	}
+	composetest.Check(t, all...)
 }

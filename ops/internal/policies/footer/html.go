@@ -144,10 +144,12 @@ func (r *htmlReader) endLine(after int) {
 	r.text.Reset()
 }
 
-func attribute(t html.Token, name string) string {
+func attribute(t html.Token, name string) string { return strings.ToLower(exactAttribute(t, name)) }
+
+func exactAttribute(t html.Token, name string) string {
 	for _, a := range t.Attr {
 		if a.Key == name {
-			return strings.ToLower(a.Val)
+			return a.Val
 		}
 	}
 	return ""

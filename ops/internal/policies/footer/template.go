@@ -47,7 +47,7 @@ func complete(f Footer) Footer {
 		return Footer{}
 	case !hasText:
 		var lines []string
-		for _, l := range visible {
+		for _, l := range readHTML(spellLinks(f.HTML)).lines {
 			if !l.image {
 				lines = append(lines, l.text)
 			}

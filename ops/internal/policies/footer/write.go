@@ -3,13 +3,12 @@ package footer
 import (
 	"bufio"
 	"bytes"
-	"encoding/base64"
 	"io"
-	"mime/quotedprintable"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -49,10 +48,11 @@ func (p *plan) writePart(w *bufio.Writer, e edit) error {
 	}
 	content := t.with(p.footers, e.at)
 	if t.rest == nil && e.part.Encoding != "base64" {
-		encoded, err := quote(content)
-		if err != nil {
+		var quoted bytes.Buffer
+		if err := compose.Transfer(&quoted, compose.QuotedPrintable, content); err != nil {
 			return err
 		}
+		encoded := quoted.Bytes()
 		if !containsDelimiter(encoded, p.root) {
 			p.writeHeader(w, header, t, "quoted-printable")
 			_, _ = w.Write(encoded)
@@ -61,11 +61,7 @@ func (p *plan) writePart(w *bufio.Writer, e edit) error {
 		content = mime.DecodeTransfer("quoted-printable", bytes.NewReader(encoded))
 	}
 	p.writeHeader(w, header, t, "base64")
-	encoder := base64.NewEncoder(base64.StdEncoding, &lineBreaker{w: w})
-	if _, err := io.Copy(encoder, content); err != nil {
-		return err
-	}
-	if err := encoder.Close(); err != nil {
+	if err := compose.Transfer(w, compose.Base64, content); err != nil {
 		return err
 	}
 	return p.endPart(w, e.part, false)
@@ -93,16 +89,6 @@ func (t *text) with(footers []Footer, at int) io.Reader {
 	return io.MultiReader(piece(t.window[:at]), strings.NewReader(insertion), piece(t.window[at:]), rest)
 }
 
-func quote(content io.Reader) ([]byte, error) {
-	var encoded bytes.Buffer
-	w := quotedprintable.NewWriter(&encoded)
-	if _, err := io.Copy(w, content); err != nil {
-		return nil, err
-	}
-	err := w.Close()
-	return encoded.Bytes(), err
-}
-
 // containsDelimiter reports whether encoded text could end a multipart early (RFC 2046 §5.1.1).
 func containsDelimiter(encoded []byte, p *mime.Part) bool {
 	return p.IsMultipart() && (bytes.Contains(encoded, []byte("--"+p.Param("boundary"))) ||
@@ -122,9 +108,9 @@ func (p *plan) writeHeader(w *bufio.Writer, old mime.Header, t *text, encoding s
 		}
 	}
 	if t.part == p.root && old.Get("MIME-Version") == "" { // RFC 2045 §4
-		_, _ = w.WriteString("MIME-Version: 1.0" + crlf)
+		_, _ = w.WriteString(compose.Version)
 	}
-	_, _ = w.WriteString("Content-Type: " + t.contentType + crlf + "Content-Transfer-Encoding: " + encoding + crlf + crlf)
+	_, _ = w.WriteString(compose.Content(t.contentType(), encoding) + crlf)
 }
 
 // endPart ends the last line of a part, unless a line end follows in the original. None follows
@@ -138,26 +124,4 @@ func (p *plan) endPart(w *bufio.Writer, part *mime.Part, lineEnded bool) error {
 		_, _ = w.WriteString(crlf)
 	}
 	return nil
-}
-
-// lineBreaker limits lines of base64 to 76 characters (RFC 2045 §6.8).
-type lineBreaker struct {
-	w      *bufio.Writer
-	column int
-}
-
-// Write implements io.Writer.
-func (l *lineBreaker) Write(b []byte) (int, error) {
-	const width = 76
-	for written := 0; written < len(b); {
-		if l.column == width {
-			_, _ = l.w.WriteString(crlf) // the next Write returns the same error
-			l.column = 0
-		}
-		n, err := l.w.Write(b[written:min(len(b), written+width-l.column)])
-		if written, l.column = written+n, l.column+n; err != nil {
-			return written, err
-		}
-	}
-	return len(b), nil
 }
