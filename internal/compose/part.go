@@ -32,9 +32,11 @@ func String(content string) func() (io.ReadCloser, error) {
 	return func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(content)), nil }
 }
 
-// Lines is String for text. It converts every kind of line end to CRLF.
+// Lines is String for text, in which a bare CR is a line end too.
 func Lines(text string) func() (io.ReadCloser, error) {
-	return String(strings.NewReplacer(crlf, crlf, "\r", crlf, "\n", crlf).Replace(text))
+	return func() (io.ReadCloser, error) { // converts late, so that only one part at a time is copied
+		return String(strings.ReplaceAll(strings.ReplaceAll(text, crlf, "\n"), "\r", "\n"))()
+	}
 }
 
 // PlainText returns a text/plain part.

@@ -6,12 +6,12 @@ import (
 	"encoding/base32"
 	"errors"
 	"fmt"
-	"mime"
 	"net"
 	"net/smtp"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 )
@@ -123,12 +123,13 @@ func send(ctx context.Context, address, from, to, subject, text string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "From: <%s>\r\nTo: <%s>\r\nSubject: %s\r\nDate: %s\r\nMessage-ID: <%s@%s>\r\nMIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n\r\n%s\r\n",
-		from, to, encodeWord(subject), time.Now().Format(time.RFC1123Z), newPassword(), domain, text)
+	header := compose.Addresses("From", from) + compose.Addresses("To", to) + compose.Text("Subject", subject) +
+		compose.Date("Date", time.Now()) + compose.MessageID(newPassword()+"@"+domain)
+	if err := compose.Write(w, header, compose.PlainText(text+"\n")); err != nil {
+		return err
+	}
 	if err := w.Close(); err != nil {
 		return err
 	}
 	return c.Quit()
 }
-
-func encodeWord(s string) string { return mime.QEncoding.Encode("utf-8", s) }

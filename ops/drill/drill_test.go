@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/compose/composetest"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -245,4 +247,13 @@ func FuzzIdentify(f *testing.F) {
 			t.Errorf("%q passes as probe %d", stored, p)
 		}
 	})
+}
+
+// Nodes of different versions compare a probe's bytes.
+func TestProbeIsValidAndStable(t *testing.T) {
+	raw := string(probe(1).message("d"))
+	if want := "Subject: Failover drill probe 1\r\nMessage-ID: <1.d@%[1]s>\r\nFrom: <probe@%[1]s>\r\nDate: Thu, 1 Jan 2026 00:00:00 +0000\r\n\r\n"; !strings.HasPrefix(raw, fmt.Sprintf(want, smtpd.ProbeDomain)) {
+		t.Errorf("the header changed: %.200q", raw)
+	}
+	composetest.Check(t, raw)
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math/rand/v2"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -26,7 +27,7 @@ const (
 	maxProbeBytes = 64 << 10
 )
 
-const subjectFormat = "Subject: Failover drill probe %d\r\n"
+const subjectFormat = "Failover drill probe %d"
 
 func (p probe) large() bool { return p%2 == 1 }
 
@@ -34,8 +35,8 @@ func (j *job) address() string { return j.Secret + "@" + smtpd.ProbeDomain }
 
 // message returns the probe's bytes, which are the same on every node and in every attempt.
 func (p probe) message(drill string) []byte {
-	out := fmt.Appendf(nil, subjectFormat, p)
-	out = fmt.Appendf(out, "Message-ID: <%d.%s@%[3]s>\r\nFrom: <probe@%[3]s>\r\nDate: Thu, 1 Jan 2026 00:00:00 +0000\r\n\r\n", p, drill, smtpd.ProbeDomain)
+	out := []byte(compose.Text("Subject", fmt.Sprintf(subjectFormat, p)) + compose.MessageID(fmt.Sprintf("%d.%s@%s", p, drill, smtpd.ProbeDomain)) +
+		compose.Addresses("From", "probe@"+smtpd.ProbeDomain) + compose.Field("Date", "Thu, 1 Jan 2026 00:00:00 +0000") + "\r\n")
 	lines := smallLines
 	if p.large() {
 		lines = largeLines
@@ -56,7 +57,7 @@ func identify(stored []byte, drill string) (p probe, intact bool) {
 		return -1, false
 	}
 	sent := stored[i+2:]
-	if _, err := fmt.Fscanf(bytes.NewReader(sent), subjectFormat, &p); err != nil || p < 0 {
+	if _, err := fmt.Fscanf(bytes.NewReader(sent), "Subject: "+subjectFormat+"\r\n", &p); err != nil || p < 0 {
 		return -1, false
 	}
 	return p, bytes.Equal(sent, p.message(drill))

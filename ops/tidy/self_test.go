@@ -46,6 +46,11 @@ func TestRules(t *testing.T) {
 		{"imports", "others", "store/durable/a.go", `package durable; import "github.com/cockroachdb/pebble/v2/vfs"`, ""},
 		{"imports", "code at the root", "a.go", `package a`, "no Go code at the root"},
 
+		{"composer", "a MIME field", "queue/a.go", `package queue; var x = "A: b\r\nContent-Type: " + y`, "Content-Type"},
+		{"composer", "a concatenated field", "queue/a.go", `package queue; var x = "Subject: " + y + "\r\n"`, "Subject"},
+		{"composer", "an encoder", "queue/a.go", `package queue; import m "mime"; var x = m.QEncoding`, "QEncoding"},
+		{"composer", "reading and prose", "queue/a.go", `package queue; var x, y = h.Get("Content-Type"), "Subject: %s\n"`, ""},
+
 		{"init", "func init", "store/a.go", "package store\nfunc init() {}", "func init"},
 		{"init", "a method of that name", "store/a.go", "package store\ntype t int\nfunc (t) init() {}", ""},
 		{"init", "for side effects", "ops/a.go", `package ops; import _ "net/http/pprof"`, "side effects"},

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumail/quorumail/internal/compose/composetest"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -37,7 +38,7 @@ func TestParseRequest(t *testing.T) {
 	}
 }
 
-func compose(n *Notification, original io.Reader) []byte {
+func composed(n *Notification, original io.Reader) []byte {
 	raw, _ := io.ReadAll(n.Compose(mail.Address{Name: "Bình", Address: "binh@x.vn"}, []smtp.Address{{Local: "an", Domain: "x.vn"}}, original))
 	return raw
 }
@@ -48,7 +49,7 @@ func TestComposeAndParse(t *testing.T) {
 	for _, recipient := range []string{"rfc822; binh@x.vn", "utf-8; bình@x.vn"} {
 		want := &Notification{Subject: "Đã đọc: Báo giá", Text: "Đã mở.\n", IncludesOriginal: true,
 			Report: Report{FinalRecipient: recipient, OriginalMessageID: "<1@x.vn>", Disposition: displayed, Extensions: map[string]string{"X-Id": "7"}}}
-		got, err := Parse(compose(want, strings.NewReader("Subject: a\r\n\r\nb\r\n")))
+		got, err := Parse(composed(want, strings.NewReader("Subject: a\r\n\r\nb\r\n")))
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("got %+v, %v; want %+v", got, err, want)
 		}
@@ -57,7 +58,7 @@ func TestComposeAndParse(t *testing.T) {
 
 func TestValuesCannotAddFields(t *testing.T) {
 	const attack = "a\r\nBcc: x@y.vn"
-	raw := compose(&Notification{Subject: attack, Report: Report{ReportingUA: attack, OriginalMessageID: attack, Disposition: displayed,
+	raw := composed(&Notification{Subject: attack, Report: Report{ReportingUA: attack, OriginalMessageID: attack, Disposition: displayed,
 		Extensions: map[string]string{attack: "b", "X": attack, "disposition": "b"}}}, nil)
 	if text := string(raw); strings.Contains(text, "\nBcc") || strings.Contains(text, "\ndisposition") {
 		t.Errorf("a field was added:\n%s", raw)
@@ -65,11 +66,23 @@ func TestValuesCannotAddFields(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add(compose(&Notification{Report: Report{Disposition: displayed}}, nil))
+	f.Add(composed(&Notification{Report: Report{Disposition: displayed}}, nil))
 	f.Add([]byte("Content-Type: multipart/report; boundary=b\r\n\r\n--b\r\n\r\n--b\r\nContent-Type: message/delivery-status\r\n\r\n--b--"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		if n, err := Parse(raw); err == nil && n.Disposition.Type == "" {
 			t.Errorf("a notification has no disposition: %+v", n)
 		}
 	})
+}
+
+func TestNotificationsAreValid(t *testing.T) {
+	var all []string
+	originals := composetest.Originals()
+	for i, text := range composetest.Texts() {
+		n := Notification{Subject: text, Text: text, Report: Report{ReportingUA: text, OriginalMessageID: text, Disposition: displayed}}
+		raw, _ := io.ReadAll(n.Compose(mail.Address{Name: text, Address: composetest.Addresses()[i]},
+			[]smtp.Address{{Local: "a b", Domain: "bücher.example"}}, strings.NewReader(originals[i%len(originals)])))
+		all = append(all, "Date: Sat, 05 Dec 2026 10:00:00 +0700\r\n"+string(raw))
+	}
+	composetest.Check(t, all...)
 }

@@ -2,14 +2,11 @@ package mdn
 
 import (
 	"bytes"
-	"crypto/rand"
-	"fmt"
 	"io"
-	stdmime "mime"
-	"mime/quotedprintable"
 	"net/mail"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -55,40 +52,48 @@ func Parse(raw []byte) (*Notification, error) {
 	return n, nil
 }
 
-// Compose returns the notification as a message, which the submission server completes with Date and
+// Compose is Write for a message in memory.
+func (n *Notification) Compose(from mail.Address, to []smtp.Address, original io.Reader) io.Reader {
+	var section *io.SectionReader
+	if original != nil {
+		raw, err := io.ReadAll(original)
+		if err != nil {
+			return failedReader{err}
+		}
+		section = io.NewSectionReader(bytes.NewReader(raw), 0, int64(len(raw)))
+	}
+	var b bytes.Buffer
+	_ = n.Write(&b, from, to, section) // memory cannot fail
+	return &b
+}
+
+type failedReader struct{ err error }
+
+func (f failedReader) Read([]byte) (int, error) { return 0, f.err }
+
+// Write writes the notification as a message, which the submission server completes with Date and
 // Message-ID. It must be sent with a null envelope sender (RFC 8098 §3). original is the whole
 // message that is answered, or nil to leave it out.
-func (n *Notification) Compose(from mail.Address, to []smtp.Address, original io.Reader) io.Reader {
-	var b bytes.Buffer // writing to it cannot fail
+func (n *Notification) Write(w io.Writer, from mail.Address, to []smtp.Address, original *io.SectionReader) error {
 	var recipients []string
 	for _, a := range to {
-		recipients = append(recipients, "<"+a.Wire(a.NeedsUTF8())+">")
+		recipients = append(recipients, a.String())
 	}
-	subject := strings.ReplaceAll(stdmime.QEncoding.Encode("utf-8", oneLine(n.Subject)), "?= =?", "?=\r\n =?")
-	fmt.Fprintf(&b, "From: %s\r\nTo: %s\r\nSubject: %s\r\n", from.String(), strings.Join(recipients, ",\r\n "), subject)
-	if id := oneLine(n.OriginalMessageID); id != "" {
-		fmt.Fprintf(&b, "In-Reply-To: %s\r\nReferences: %[1]s\r\n", id)
+	if _, err := smtp.ParseAddress(from.Address); err != nil { // net/mail keeps a local part without its quotes
+		at := max(strings.LastIndexByte(from.Address, '@'), 0)
+		from.Address = smtp.Quote(from.Address[:at]) + from.Address[at:]
 	}
 	report, reportType := n.format(), "disposition-notification"
 	if !plaintext.IsASCII(report) {
 		reportType = "global-" + reportType
 	}
-	boundary := rand.Text()
-	// RFC 3834 §5: Auto-Submitted keeps auto-replies from answering.
-	fmt.Fprintf(&b, "Auto-Submitted: auto-replied\r\nMIME-Version: 1.0\r\nContent-Type: multipart/report; report-type=%s;\r\n boundary=%s\r\n\r\n", reportType, boundary)
-	fmt.Fprintf(&b, "--%s\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n", boundary)
-	text := quotedprintable.NewWriter(&b)
-	_, _ = io.WriteString(text, n.Text)
-	_ = text.Close()
-	fmt.Fprintf(&b, "\r\n--%s\r\nContent-Type: message/%s\r\n", boundary, reportType)
-	if !plaintext.IsASCII(report) {
-		b.WriteString("Content-Transfer-Encoding: 8bit\r\n")
+	body := compose.Multipart("report; report-type="+reportType, compose.PlainText(n.Text), compose.Part{Type: "message/" + reportType, Open: compose.String(report)})
+	if original != nil {
+		body.Parts = append(body.Parts, compose.Part{Type: "message/rfc822", Open: func() (io.ReadCloser, error) {
+			return io.NopCloser(io.NewSectionReader(original, 0, original.Size())), nil
+		}})
 	}
-	b.WriteString("\r\n" + report)
-	end := strings.NewReader("\r\n--" + boundary + "--\r\n")
-	if original == nil {
-		return io.MultiReader(&b, end)
-	}
-	fmt.Fprintf(&b, "\r\n--%s\r\nContent-Type: message/rfc822\r\nContent-Transfer-Encoding: 8bit\r\n\r\n", boundary)
-	return io.MultiReader(&b, original, end)
+	return compose.Write(w, compose.Field("From", compose.Mailbox(from.Name, from.Address))+compose.Addresses("To", recipients...)+
+		compose.Text("Subject", plaintext.Truncate(n.Subject, maxValueBytes))+compose.InReplyTo(n.OriginalMessageID, "")+
+		compose.Field("Auto-Submitted", "auto-replied"), body) // RFC 3834 §5
 }

@@ -2,12 +2,12 @@ package mdn
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -97,11 +97,7 @@ func ValidExtension(name string) bool {
 // format returns the fields. A value cannot add a line, whatever it contains.
 func (r *Report) format() string {
 	var b strings.Builder
-	add := func(name, value string) {
-		if value != "" {
-			fmt.Fprintf(&b, "%s: %s\r\n", name, oneLine(value))
-		}
-	}
+	add := func(name, value string) { b.WriteString(compose.Field(name, plaintext.Truncate(value, maxValueBytes))) }
 	for _, f := range r.textFields() {
 		add(f.name, *f.value)
 	}
@@ -115,8 +111,4 @@ func (r *Report) format() string {
 		}
 	}
 	return b.String()
-}
-
-func oneLine(text string) string {
-	return plaintext.Truncate(plaintext.ReplaceControls(text, ' '), maxValueBytes)
 }

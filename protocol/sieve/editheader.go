@@ -1,10 +1,11 @@
 package sieve
 
 import (
-	"encoding/base64"
+	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
@@ -62,22 +63,8 @@ func formatField(name, text string) []byte {
 	for end > 0 && len(words[end-1]) <= maxSubjectBytes && !strings.ContainsFunc(words[end-1], func(c rune) bool { return c > '~' }) {
 		end--
 	}
-	var encoded []string
-	for rest := strings.Join(words[:end], " "); rest != ""; {
-		piece := clip(rest, 39)
-		encoded, rest = append(encoded, "=?utf-8?b?"+base64.StdEncoding.EncodeToString([]byte(piece))+"?="), rest[len(piece):]
-	}
-	out, lineStart := []byte(name+":"), 0
-	for i, word := range append(encoded, words[end:]...) {
-		if full := len(out)-lineStart+len(word) >= 76; full && word == "" {
-			continue // a line must not be all blanks
-		} else if full && i > 0 {
-			out = append(out, "\r\n"...)
-			lineStart = len(out)
-		}
-		out = append(append(out, ' '), word...)
-	}
-	return append(out, "\r\n"...)
+	value := compose.Encode(strings.Join(words[:end], " ")) + " " + strings.Join(words[end:], " ")
+	return []byte(cmp.Or(compose.Field(name, value), compose.Text(name, "")))
 }
 
 // RFC 5293 §5

@@ -180,7 +180,7 @@ func TestKindsSayWhatTheyAre(t *testing.T) {
 			t.Errorf("%s:\n%s\n%s", tc.action, parts[0].text, parts[1].text)
 		}
 		// RFC 3464 §2.3.9: for delays only.
-		if got := strings.Contains(parts[1].text, "Will-Retry-Until: Sat, 5 Dec 2026"); got != (tc.kind == Delayed) {
+		if got := strings.Contains(parts[1].text, "Will-Retry-Until: Sat, 05 Dec 2026"); got != (tc.kind == Delayed) {
 			t.Errorf("%s: Will-Retry-Until %v", tc.action, got)
 		}
 		// RFC 3461 §4.3: the whole message comes back with failures only.

@@ -1,7 +1,6 @@
 package dsn
 
 import (
-	"io"
 	"strings"
 	"time"
 
@@ -27,7 +26,7 @@ func (p *people) say(prefix string, m i18n.Message) {
 	}
 }
 
-func writePeople(w io.Writer, r *Report, back returned) error {
+func (r *Report) explanation(back returned) string {
 	var texts []string
 	others := r.languages()[1:]
 	for _, l := range r.languages() {
@@ -35,8 +34,7 @@ func writePeople(w io.Writer, r *Report, back returned) error {
 		p.report(r, others, back)
 		texts, others = append(texts, p.String()), nil
 	}
-	_, err := io.WriteString(w, strings.Join(texts, "\r\n"+strings.Repeat("-", 60)+"\r\n\r\n"))
-	return err
+	return strings.Join(texts, "\r\n"+strings.Repeat("-", 60)+"\r\n\r\n")
 }
 
 // report writes the whole text. It points to the other languages that follow.

@@ -3,13 +3,12 @@ package dsn
 import (
 	"bufio"
 	"bytes"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // returned is how much of the message comes back.
@@ -34,9 +33,8 @@ type original struct {
 	size         int64  // bytes read
 	large        bool   // it has more than were asked for
 	header8      bool   // 8-bit bytes in the header
-	body8        bool   // and behind it
 	noLines      bool   // NUL, CR or LF alone, or long lines
-	digest       hash.Hash
+	open         func() (io.ReadCloser, error)
 	inHeader     bool
 	headerCut    bool
 	fieldStart   int // of the last field in header
@@ -73,7 +71,7 @@ func scanOriginal(open func() (io.ReadCloser, error), limit int64) (*original, e
 		return nil, err
 	}
 	defer closer.Close()
-	o := &original{digest: sha256.New(), inHeader: true, betweenLines: true}
+	o := &original{open: open, inHeader: true, betweenLines: true}
 	for {
 		b, err := r.ReadSlice('\n')
 		o.examineLine(b)
@@ -95,7 +93,6 @@ func (o *original) examineLine(b []byte) {
 	if len(b) == 0 {
 		return
 	}
-	o.digest.Write(b) // never fails
 	o.size += int64(len(b))
 	start, end := o.betweenLines, b[len(b)-1] == '\n'
 	o.lineLen += len(b)
@@ -111,13 +108,10 @@ func (o *original) examineLine(b []byte) {
 	if o.inHeader && start && end && len(text) == 0 {
 		o.inHeader = false
 	}
-	eight := bytes.IndexFunc(b, func(r rune) bool { return r >= utf8.RuneSelf }) >= 0
-	if !o.inHeader {
-		o.body8 = o.body8 || eight
-		return
+	if o.inHeader {
+		o.header8 = o.header8 || plaintext.HasEightBit(b)
+		o.keep(b, start)
 	}
-	o.header8 = o.header8 || eight
-	o.keep(b, start)
 }
 
 // keep adds a piece to the header, up to the last field that fits.
@@ -148,19 +142,23 @@ func (r *Report) choose(o *original, limit int64) returned {
 	return header
 }
 
-// copyWhole writes the message as it is.
-func copyWhole(w io.Writer, open func() (io.ReadCloser, error), size int64) error {
-	r, closer, err := openOriginal(open)
-	if err != nil {
-		return err
+// reopen reads the whole message again.
+func (o *original) reopen() (io.ReadCloser, error) {
+	r, closer, err := openOriginal(o.open)
+	return &sizedReader{closer, r, o.size}, err
+}
+
+// sizedReader fails unless the message has the size that it had at the first reading.
+type sizedReader struct {
+	io.Closer
+	r    io.Reader
+	left int64
+}
+
+func (s *sizedReader) Read(b []byte) (int, error) {
+	n, err := s.r.Read(b)
+	if s.left -= int64(n); err == io.EOF && s.left != 0 {
+		err = errors.New("the size of the message changed between two readings")
 	}
-	defer closer.Close()
-	n, err := io.Copy(w, r)
-	switch {
-	case err != nil:
-		return fmt.Errorf("copy the message: %w", err)
-	case n != size:
-		return fmt.Errorf("copy the message: read %d bytes, expected %d", n, size)
-	}
-	return nil
+	return n, err
 }

@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/quorumail/quorumail/internal/compose/composetest"
 )
 
 func base64Reader(r io.Reader) io.Reader { return base64.NewDecoder(base64.StdEncoding, r) }
@@ -69,5 +71,24 @@ print(json.dumps(dict(
 	}
 	if !reflect.DeepEqual(got.Fields, want) {
 		t.Errorf("got  %q\nwant %q", got.Fields, want)
+	}
+}
+
+func TestNoticesAreValid(t *testing.T) {
+	var all []string
+	originals := composetest.Originals()
+	for i, text := range composetest.Texts() {
+		for _, to := range composetest.Addresses()[:3] {
+			r := failure(t)
+			r.Subject, r.FromName, r.EnvID, r.MessageID, r.To = text, text, text, "<"+text+">", address(t, to)
+			r.Original, r.Ret = content(originals[i/2%len(originals)]), []Ret{RetFull, RetHeaders}[i%2]
+			r.Recipients[0] = Recipient{Final: r.To, Original: "rfc822;" + text, Diagnostic: text, RemoteMTA: "mx.bücher.example"}
+			all = append(all, build(t, r))
+		}
+	}
+	for i, m := range composetest.Check(t, all...) {
+		if len(m.Parts) != 3 || !strings.HasSuffix(m.Parts[1].Type, "delivery-status") {
+			t.Errorf("no report in\n%s", all[i])
+		}
 	}
 }

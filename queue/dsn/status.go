@@ -1,8 +1,9 @@
 package dsn
 
 import (
-	"io"
+	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
@@ -19,28 +20,29 @@ func (r *Report) globalStatus() bool {
 	return false
 }
 
-// writeStatus writes the second part (RFC 3464 §2): the fields of the message, then those of each recipient.
-func writeStatus(w io.Writer, r *Report, raw bool) error {
-	f := &fields{w: w}
-	f.add("Original-Envelope-Id", asciiText(r.EnvID, 100)) // RFC 3461 §4.4: 100 characters
-	f.add("Reporting-MTA", "dns; "+r.ReportingMTA)
-	f.time("Arrival-Date", r.Arrival)
-	for _, to := range r.Recipients {
-		f.endGroup()
-		writeRecipient(f, r, to, raw)
+// statusPart is the second part (RFC 3464 §2): the fields of the message, then those of each recipient.
+func (r *Report) statusPart() compose.Part {
+	mediaType, global := "message/delivery-status", r.globalStatus()
+	if global { // RFC 6533 §4
+		mediaType = "message/global-delivery-status"
 	}
-	return f.err
+	groups := []string{compose.Field("Original-Envelope-Id", asciiText(r.EnvID, 100)) + // RFC 3461 §4.4: 100 characters
+		compose.Field("Reporting-MTA", "dns; "+r.ReportingMTA) + compose.Date("Arrival-Date", r.Arrival)}
+	for _, to := range r.Recipients {
+		groups = append(groups, r.recipientFields(to, global))
+	}
+	return compose.Part{Type: mediaType, Open: compose.String(strings.Join(groups, "\r\n"))}
 }
 
-// writeRecipient: RFC 3464 §2.3.
-func writeRecipient(f *fields, r *Report, to Recipient, raw bool) {
+// recipientFields: RFC 3464 §2.3.
+func (r *Report) recipientFields(to Recipient, raw bool) (f string) {
 	action := r.actionOf(to)
-	f.add("Original-Recipient", originalRecipient(to.Original, raw))
-	f.add("Final-Recipient", typedAddress(to.Final, raw))
-	f.add("Action", action.action())
-	f.add("Status", r.statusOf(to))
+	f += compose.Field("Original-Recipient", originalRecipient(to.Original, raw))
+	f += compose.Field("Final-Recipient", typedAddress(to.Final, raw))
+	f += compose.Field("Action", action.action())
+	f += compose.Field("Status", r.statusOf(to))
 	if to.answered() { // §2.3.5: the MTA that reported this to us
-		f.add("Remote-MTA", "dns; "+to.RemoteMTA)
+		f += compose.Field("Remote-MTA", "dns; "+to.RemoteMTA)
 	}
 	text := clean(to.Diagnostic, maxDiagnostic)
 	if !raw {
@@ -49,12 +51,13 @@ func writeRecipient(f *fields, r *Report, to Recipient, raw bool) {
 	switch {
 	case text == "":
 	case to.answered(): // §2.3.6: smtp is for replies of other servers alone
-		f.folded("Diagnostic-Code", "smtp; "+text)
+		f += compose.Field("Diagnostic-Code", "smtp; "+text)
 	default:
-		f.folded("Diagnostic-Code", "x-quorumail; "+text)
+		f += compose.Field("Diagnostic-Code", "x-quorumail; "+text)
 	}
-	f.time("Last-Attempt-Date", to.LastAttempt)
+	f += compose.Date("Last-Attempt-Date", to.LastAttempt)
 	if action == Delayed { // §2.3.9
-		f.time("Will-Retry-Until", to.WillRetryUntil)
+		f += compose.Date("Will-Retry-Until", to.WillRetryUntil)
 	}
+	return f
 }

@@ -2,15 +2,13 @@ package dsn
 
 import (
 	"fmt"
-	"io"
-	"mime"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -40,7 +38,7 @@ func asciiText(s string, max int) string {
 }
 
 // inASCII is a text for a field that has no other characters (RFC 3464 §2.1): letters lose their marks, as Vietnamese is read without them, too, and
-// the text as it was follows in a comment, which may be encoded (§2.1.1). Base64 has none of the characters that mean something in a comment.
+// the text as it was follows in a comment, which may be encoded (§2.1.1).
 func inASCII(s string) string {
 	if plaintext.IsASCII(s) {
 		return s
@@ -62,78 +60,7 @@ func inASCII(s string) string {
 		}
 		return r
 	}, norm.NFKD.String(s))
-	return bare + " (" + mime.BEncoding.Encode("utf-8", s) + ")"
-}
-
-// fields writes header fields.
-type fields struct {
-	w   io.Writer
-	err error
-}
-
-// add writes a field, unless there is nothing to say.
-func (f *fields) add(name, value string) {
-	if value != "" {
-		f.raw(name + ": " + value + "\r\n")
-	}
-}
-
-// text writes a field with words for people, encoded where they are not ASCII (RFC 2047), folded between encoded-words.
-func (f *fields) text(name, value string) {
-	f.add(name, strings.ReplaceAll(mime.BEncoding.Encode("utf-8", value), "?= =?", "?=\r\n =?"))
-}
-
-// folded writes a field whose value may be long; it is folded at blanks (RFC 5322 §2.2.3).
-func (f *fields) folded(name, value string) {
-	line, empty := name+":", true
-	for _, word := range strings.Fields(value) {
-		if !empty && len(line)+1+len(word) > 76 {
-			f.raw(line + "\r\n")
-			line = ""
-		}
-		// A word that fills a line by itself is cut: no line may have more than 998 characters (RFC 5322 §2.1.1).
-		line, empty = line+" "+plaintext.Truncate(word, 900), false
-	}
-	f.raw(line + "\r\n")
-}
-
-func (f *fields) time(name string, t time.Time) {
-	if !t.IsZero() {
-		f.add(name, t.Format("Mon, 2 Jan 2006 15:04:05 -0700"))
-	}
-}
-
-func (f *fields) endGroup() { f.raw("\r\n") }
-
-func (f *fields) raw(s string) {
-	if f.err == nil {
-		_, f.err = io.WriteString(f.w, s)
-	}
-}
-
-// mailbox is a name-addr (RFC 5322 §3.4).
-func mailbox(name string, a smtp.Address, utf8 bool) string {
-	name = clean(name, 100)
-	if plaintext.IsASCII(name) {
-		name = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(name) + `"`
-	} else {
-		name = mime.QEncoding.Encode("utf-8", name)
-	}
-	return name + " <" + a.Wire(utf8) + ">"
-}
-
-// messageID returns s if it can stand in References, else "".
-func messageID(s string) string {
-	s = strings.TrimSpace(s)
-	if len(s) < 3 || len(s) > 500 || s[0] != '<' || s[len(s)-1] != '>' {
-		return ""
-	}
-	for i := 1; i < len(s)-1; i++ {
-		if s[i] <= ' ' || s[i] > '~' || s[i] == '<' || s[i] == '>' {
-			return ""
-		}
-	}
-	return s
+	return bare + " (" + compose.Encode(s) + ")"
 }
 
 // typedAddress is an address with its type, as delivery-status has it: rfc822 where that can be, else utf-8 (RFC 6533 §3), raw or, in 7 bits,

@@ -8,15 +8,12 @@ package letter
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io"
-	"mime"
-	"mime/quotedprintable"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/dsn"
@@ -55,6 +52,13 @@ type Letter struct {
 	MoreMemos []*storepb.MemoChange
 	// Attachment may be nil.
 	Attachment *Attachment
+}
+
+// Attachment is a file in a letter. It is sent as application/octet-stream, so that mail clients
+// do not display it.
+type Attachment struct {
+	Name    string
+	Content []byte
 }
 
 // Localized returns a Letter.Text that translates subject and body from the catalogue.
@@ -103,12 +107,13 @@ func (s *Sender) write(w io.Writer, l Letter, to []string, queueID string) error
 		subject, body := l.Text(language)
 		subjects, bodies = append(subjects, subject), append(bodies, body)
 	}
-	_, err := fmt.Fprintf(w, "Return-Path: <>\r\nFrom: <%s>\r\nTo: <%s>\r\nSubject: %s\r\nDate: %s\r\nMessage-ID: <%s@%s>\r\nAuto-Submitted: auto-generated\r\n"+
-		"MIME-Version: 1.0\r\n", s.sender(to), strings.Join(to, ">,\r\n <"), EncodeField(strings.Join(subjects, " / ")), s.Now().Format(time.RFC1123Z), queueID, s.Hostname)
-	if err != nil {
-		return err
+	body := compose.PlainText(strings.Join(bodies, "\n----------\n\n"))
+	if file := l.Attachment; file != nil {
+		body = compose.Multipart("mixed", body, compose.File("application/octet-stream", file.Name, file.Content))
 	}
-	return writeBody(w, strings.Join(bodies, "\n----------\n\n"), l.Attachment)
+	return compose.Write(w, compose.Field("Return-Path", "<>")+compose.Addresses("From", s.sender(to).String())+compose.Addresses("To", to...)+
+		compose.Text("Subject", strings.Join(subjects, " / "))+compose.Date("Date", s.Now())+compose.MessageID(queueID+"@"+s.Hostname)+
+		compose.Field("Auto-Submitted", "auto-generated"), body)
 }
 
 // sender returns the From address for a list of recipients. The first local one decides.
@@ -123,15 +128,8 @@ func (s *Sender) sender(to []string) smtp.Address {
 
 // EncodeField is a text as the value of a field such as Subject (RFC 2047).
 func EncodeField(text string) string {
-	return strings.ReplaceAll(mime.QEncoding.Encode("utf-8", text), "?= =?", "?=\r\n =?")
+	return strings.TrimSpace(strings.TrimPrefix(compose.Text("Subject", text), "Subject:"))
 }
 
 // WriteText ends a header with the fields for plain text, and writes that.
-func WriteText(w io.Writer, text string) error {
-	if _, err := io.WriteString(w, "Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n"); err != nil {
-		return err
-	}
-	body := quotedprintable.NewWriter(w) // which makes CRLF of each line end
-	_, err := io.WriteString(body, text)
-	return errors.Join(err, body.Close())
-}
+func WriteText(w io.Writer, text string) error { return compose.PlainText(text).Write(w) }

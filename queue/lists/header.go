@@ -5,16 +5,18 @@ import (
 	"context"
 	"fmt"
 	"io"
+	netmail "net/mail"
 	"net/url"
 	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue"
-	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -49,7 +51,7 @@ func (l List) listCopy(post io.Reader, web string) io.Reader {
 	var h strings.Builder
 	owner := l.address(store.ListOwner)
 	fmt.Fprintf(&h, "Return-Path: <%s>\r\n%s: %s\r\nPrecedence: list\r\n", l.address(store.ListBounce), loopField, l.address(""))
-	fmt.Fprintf(&h, "List-Id: %s\r\n", strings.TrimSpace(phrase(l.Name)+" "+l.id()))
+	h.WriteString(compose.Field("List-Id", compose.Phrase(l.Name)+" "+l.id()))
 	// RFC 2369 §3. Local members share this copy, so they leave by authenticated mail or in the webmail.
 	fmt.Fprintf(&h, "List-Post: <mailto:%s>\r\nList-Owner: <mailto:%s>\r\n", l.address(""), owner)
 	fmt.Fprintf(&h, "List-Help: <mailto:%s?subject=help>\r\nList-Subscribe: <mailto:%s?subject=subscribe>\r\n", owner, owner)
@@ -107,38 +109,25 @@ func (l List) unsubscribeFields(token, web string) string {
 func (l List) authorFields(h mime.Header) string {
 	from, name := strings.TrimSpace(h.Get("From")), ""
 	if authors := mime.ParseAddressList(from); len(authors) > 0 {
-		name = cmp.Or(mime.DecodeHeader(authors[0].Name), authors[0].Mailbox)
+		a := authors[0]
+		name = plaintext.Truncate(cmp.Or(mime.DecodeHeader(a.Name), a.Mailbox), maxNameBytes)
+		if _, err := netmail.ParseAddressList(from); a.Host != "" && (err != nil || compose.NeedsEncoding(from) || len(from) > maxFieldBytes) {
+			from = compose.Mailbox(name, smtp.Quote(a.Mailbox)+"@"+a.Host)
+		}
 	}
 	list, _, _ := strings.Cut(l.Address, "@")
-	name = strings.ReplaceAll(plaintext.Truncate(oneLine(name), maxNameBytes), "@", " at ") // spam filters distrust an address here
-	fields := fmt.Sprintf("From: %s <%s>\r\n", phrase(strings.TrimSpace(name+" via "+list)), l.address(""))
-	if from = oneLine(from); from == "" || len(from) > maxFieldBytes {
+	name = strings.ReplaceAll(name, "@", " at ") // spam filters distrust an address here
+	fields := compose.Field("From", compose.Mailbox(name+" via "+list, l.address("")))
+	if len(from) > maxFieldBytes {
 		return fields
 	}
 	if h.Get("Reply-To") == "" {
-		fields += "Reply-To: " + from + "\r\n"
+		fields += compose.Field("Reply-To", from)
 	}
-	return fields + "X-Original-From: " + from + "\r\n"
+	return fields + compose.Field("X-Original-From", from)
 }
 
 // maxFieldBytes keeps a line below 998 bytes (RFC 5322 §2.1.1).
 const maxFieldBytes = 900
 
 func oneLine(s string) string { return plaintext.ReplaceControls(s, ' ') }
-
-// phrase returns a display name as a header field carries it (RFC 5322 §3.2.5, RFC 2047 §5).
-func phrase(name string) string {
-	switch {
-	case name == "":
-		return ""
-	case plaintext.IsASCII(name):
-		return plaintext.Quote(name)
-	}
-	// The Q encoding would leave these as they are, and a phrase cannot have them.
-	return letter.EncodeField(strings.Map(func(r rune) rune {
-		if strings.ContainsRune(`"(),.:;<>@[\]`, r) {
-			return -1
-		}
-		return r
-	}, name))
-}

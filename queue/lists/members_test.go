@@ -25,7 +25,7 @@ func TestListFields(t *testing.T) {
 	r.configure(team, Settings{Posters: Members, Name: "Đội, A"})
 	r.send(mail{from: an, to: team, header: "List-Unsubscribe: <https://evil.test>\r\nList-Post: NO\r\nDisposition-Notification-To: <" + an + ">\r\n"})
 	_, h := r.lastCopy()
-	for name, want := range map[string]string{"List-Id": "=?utf-8?q?=C4=90=E1=BB=99i_A?= <team.example.org>", "List-Post": "<mailto:team@example.org>",
+	for name, want := range map[string]string{"List-Id": "=?utf-8?b?xJDhu5lpLCBB?= <team.example.org>", "List-Post": "<mailto:team@example.org>",
 		"List-Owner": "<mailto:team+owner@example.org>", "List-Unsubscribe": "<https://mail.example.org/unsubscribe/team@example.org/",
 		"List-Unsubscribe-Post": "List-Unsubscribe=One-Click"} {
 		r.expect(name, fmt.Sprint(len(h.Values(name)), h.Get(name)), "1"+want)

@@ -62,7 +62,7 @@ func TestSpamAtAllNodesStopsOnceUntilResumed(t *testing.T) {
 	if err := a.stop(t.Context(), Stop{account: store.AccountID(r.an), Cause: Spam}); err != nil { // a node that had not heard of it
 		t.Fatal(err)
 	}
-	if len(r.Told) != 1 || !strings.Contains(r.Told[0], "To: <an@example.org>,\r\n <postmaster@example.org>") {
+	if len(r.Told) != 1 || !strings.Contains(r.Told[0], "To: <an@example.org>, <postmaster@example.org>") {
 		t.Errorf("told %q", r.Told)
 	}
 	if !r.Entry(1, 1).Held || r.Entry(2, 1).Held || !r.Entry(3, 1).Held {

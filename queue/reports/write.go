@@ -3,7 +3,6 @@ package reports
 import (
 	"bytes"
 	"compress/gzip"
-	"encoding/base64"
 	"encoding/json"
 	"encoding/xml"
 	"errors"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/dmarc"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/tlsrpt"
@@ -42,28 +42,22 @@ func (d *draft) id() string {
 
 // write writes the message (RFC 9990 §3.5.2, RFC 8460 §5.3).
 func (d *draft) write(w io.Writer) error {
-	encode, whole, part, ending, fields := d.encodeDMARC, "multipart/mixed", "application/gzip", "xml", ""
+	encode, whole, part, ending, fields := d.encodeDMARC, "mixed", "application/gzip", "xml", ""
 	if d.kind == TLS { // RFC 8460 §3: it must arrive in spite of the trouble that it tells of
-		encode, whole, part, ending = d.encodeTLS, `multipart/report; report-type="tlsrpt"`, "application/tlsrpt+gzip", "json"
-		fields = "TLS-Report-Domain: " + d.domain + "\r\nTLS-Report-Submitter: " + d.submitter() + "\r\nTLS-Required: No\r\n"
+		encode, whole, part, ending = d.encodeTLS, `report; report-type="tlsrpt"`, "application/tlsrpt+gzip", "json"
+		fields = compose.Field("TLS-Report-Domain", d.domain) + compose.Field("TLS-Report-Submitter", d.submitter()) + compose.Field("TLS-Required", "No")
 	}
-	var packed, b bytes.Buffer
+	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
 	if err := errors.Join(encode(z), z.Close()); err != nil {
 		return fmt.Errorf("encode the report: %w", err)
 	}
-	fmt.Fprintf(&b, "Return-Path: <>\r\nFrom: <%s>\r\nTo: <%s>\r\nDate: %s\r\n", d.from.Wire(false), strings.Join(d.to, ">,\r\n <"), d.now.Format(time.RFC1123Z))
-	fmt.Fprintf(&b, "Subject: Report Domain: %s\r\n Submitter: %s\r\n Report-ID: <%s>\r\nMessage-ID: <%[3]s>\r\n", d.domain, d.submitter(), d.id())
-	fmt.Fprintf(&b, "%sAuto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\nContent-Type: %s; boundary=report\r\n\r\n", fields, whole)
-	fmt.Fprintf(&b, "--report\r\nContent-Type: text/plain\r\n\r\nThis is an aggregate %s report from %s for %s.\r\n", strings.ToUpper(string(d.kind)), d.submitter(), d.domain)
-	fmt.Fprintf(&b, "--report\r\nContent-Type: %s\r\nContent-Transfer-Encoding: base64\r\n", part)
-	fmt.Fprintf(&b, "Content-Disposition: attachment;\r\n filename=\"%s!%s!%d!%d.%s.gz\"\r\n\r\n", d.submitter(), d.domain, d.begin.Unix(), d.end.Unix()-1, ending)
-	for line := range slices.Chunk(packed.Bytes(), 57) {
-		b.WriteString(base64.StdEncoding.EncodeToString(line) + "\r\n")
-	}
-	b.WriteString("--report--\r\n")
-	_, err := b.WriteTo(w)
-	return err
+	header := compose.Field("Return-Path", "<>") + compose.Addresses("From", d.from.Wire(false)) + compose.Addresses("To", d.to...) + compose.Date("Date", d.now) +
+		compose.Text("Subject", fmt.Sprintf("Report Domain: %s Submitter: %s Report-ID: <%s>", d.domain, d.submitter(), d.id())) +
+		compose.MessageID(d.id()) + fields + compose.Field("Auto-Submitted", "auto-generated")
+	text := fmt.Sprintf("This is an aggregate %s report from %s for %s.\n", strings.ToUpper(string(d.kind)), d.submitter(), d.domain)
+	name := fmt.Sprintf("%s!%s!%d!%d.%s.gz", d.submitter(), d.domain, d.begin.Unix(), d.end.Unix()-1, ending)
+	return compose.Write(w, header, compose.Multipart(whole, compose.PlainText(text), compose.File(part, name, packed.Bytes())))
 }
 
 // encodeDMARC names the record that was seen last, if it changed during the day.

@@ -4,23 +4,20 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"net/mail"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
-	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-var importanceFields = map[int]string{1: "Importance: high\r\n", 3: "Importance: low\r\n"}
+var importance = map[int]string{1: "high", 3: "low"}
 
 // notifyOthers does notify (RFC 5436).
 func (r *run) notifyOthers(ctx context.Context, a sieve.Action) (err error) {
@@ -44,15 +41,9 @@ func (r *run) notifyOthers(ctx context.Context, a sieve.Action) (err error) {
 	}
 	r.markReached(a, c.Entries)
 	// RFC 5436 §2.7.1: whoever gets it learns whom to ask to stop.
-	fields := fmt.Sprintf("Auto-Submitted: auto-notified; owner-email=%q\r\n", r.owner.Address)
-	return r.send(ctx, a, c, all, r.owner.Address, addressField("To", a.Notice.To)+addressField("Cc", a.Notice.Cc)+fields+importanceFields[a.Notice.Importance])
-}
-
-func addressField(name string, list []string) string {
-	if len(list) == 0 {
-		return ""
-	}
-	return name + ": <" + strings.Join(list, ">,\r\n <") + ">\r\n"
+	fields := compose.Addresses("To", a.Notice.To...) + compose.Addresses("Cc", a.Notice.Cc...) +
+		compose.Field("Auto-Submitted", "auto-notified"+compose.Param("owner-email", r.owner.Address)) + compose.Field("Importance", importance[a.Notice.Importance])
+	return r.send(ctx, a, c, all, r.owner.Address, fields)
 }
 
 // send writes the notice of an action, with some more fields. from is its author if the action names none. It has no envelope sender, so that nothing
@@ -73,7 +64,7 @@ func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, to
 		c.Filings = append(c.Filings, flagged(f, fcc.Flags))
 	}
 	r.identify(c)
-	text := bytes.NewBufferString("Message-ID: " + c.MessageId + "\r\n")
+	text := bytes.NewBufferString(compose.Field("Message-ID", c.MessageId))
 	if err := r.writeNotice(text, a.Notice, author, fields); err != nil {
 		return err
 	}
@@ -87,12 +78,12 @@ func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, to
 }
 
 func (r *run) writeNotice(w io.Writer, n *sieve.Notice, author, fields string) error {
-	_, err := fmt.Fprintf(w, "From: %s\r\n%sSubject: %s\r\nDate: %s\r\nX-Auto-Response-Suppress: All\r\nMIME-Version: 1.0\r\n",
-		author, fields, letter.EncodeField(oneLine(n.Subject)), r.now.Format(time.RFC1123Z))
+	body := compose.PlainText(strings.TrimRight(n.Body, "\r\n") + "\n")
 	if n.MIME {
-		return errors.Join(err, writeEntity(w, n.Body))
+		body = parseEntity(n.Body)
 	}
-	return errors.Join(err, letter.WriteText(w, strings.TrimRight(n.Body, "\r\n")+"\n"))
+	return compose.Write(w, compose.Field("From", author)+fields+compose.Text("Subject", strings.TrimSpace(oneLine(n.Subject)))+compose.Date("Date", r.now)+
+		compose.Field("X-Auto-Response-Suppress", "All"), body)
 }
 
 // identify gives a notice its queue id and its Message-ID.
@@ -119,33 +110,10 @@ func (r *run) author(ctx context.Context, a sieve.Action, address string) (strin
 	from, unreadable := smtp.ParseAddress(address)
 	if unreadable == nil {
 		if may, err := r.Directory.MaySendAs(ctx, r.account, from); may || err != nil {
-			return nameAddress(name, from), err
+			return compose.Mailbox(oneLine(name), from.String()), err
 		}
 	}
 	r.note(a, i18n.Stored("userfilter.from-replaced", "sent from %s, because the account may not send as %s", r.owner.Address, address))
 	from, err := smtp.ParseAddress(r.owner.Address)
-	return nameAddress(r.owner.DisplayName, from), err
-}
-
-func nameAddress(name string, a smtp.Address) string {
-	// net/mail knows how to quote and encode a name; the address is written as everywhere here.
-	phrase := strings.TrimSuffix((&mail.Address{Name: oneLine(name), Address: "a@b"}).String(), "<a@b>")
-	return strings.ReplaceAll(phrase, "?= =?", "?=\r\n =?") + "<" + a.Wire(a.NeedsUTF8()) + ">"
-}
-
-// writeEntity writes what a script gives as MIME. Of its header only the fields of MIME count, or a second From could come in by it.
-func writeEntity(w io.Writer, entity string) error {
-	entity = strings.NewReplacer("\r\n", "\r\n", "\r", "\r\n", "\n", "\r\n", "\x00", "").Replace("\n" + entity)
-	header, body, found := strings.Cut(entity, "\r\n\r\n")
-	if !found {
-		return letter.WriteText(w, strings.TrimSpace(entity)+"\n")
-	}
-	var out []byte
-	for _, f := range mime.ParseHeader([]byte(header + "\r\n")[len("\r\n"):]) {
-		if strings.HasPrefix(strings.ToLower(f.Name), "content-") {
-			out = append(out, f.Raw...)
-		}
-	}
-	_, err := fmt.Fprintf(w, "%s\r\n%s\r\n", out, strings.TrimSuffix(body, "\r\n"))
-	return err
+	return compose.Mailbox(r.owner.DisplayName, from.String()), err
 }

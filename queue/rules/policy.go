@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -106,7 +106,7 @@ func (r *run) checkedReason(ctx context.Context, a sieve.Action) (string, error)
 		return reason, nil
 	}
 	var text bytes.Buffer
-	fields := fmt.Sprintf("To: <%s>\r\nMessage-ID: <%s@%s>\r\n", r.message.EnvelopeFrom, smtp.NewQueueID(r.now), r.Letters.Hostname)
+	fields := compose.Addresses("To", r.message.EnvelopeFrom) + compose.MessageID(smtp.NewQueueID(r.now)+"@"+r.Letters.Hostname)
 	if err := r.writeNotice(&text, &sieve.Notice{Subject: "Message refused", Body: reason}, "<"+r.owner.Address+">", fields); err != nil {
 		return "", err
 	}

@@ -83,7 +83,7 @@ func TestWhatLeaves(t *testing.T) {
 		{script: `notify :from "binh@example.org" "mailto:n@far.test";`, has: "auto-notified", lacks: "binh"},
 		{script: `vacation :from "Ân <an+x@example.org>" "x";`, has: "From: =?utf-8?q?=C3=82n?= <an+x@example.org>", lacks: "Â"},
 		{script: "vacation :mime \"From: binh@example.org\nContent-Type: text/html\n\nx\";", has: "1.0\r\nContent-Type: text/html\r\n\r\nx\r\n", lacks: "binh"},
-		{script: `vacation "x";`, fields: "Subject: =?utf-8?q?a=0D=0ABcc:_b?=\r\nReferences: <1@a>\r\n", has: "References: <1@a>\r\n <q0@far.test>", lacks: "\nBcc"},
+		{script: `vacation "x";`, fields: "Subject: =?utf-8?q?a=0D=0ABcc:_b?=\r\nReferences: <1@a>\r\n", has: "References: <1@a> <q0@far.test>", lacks: "\nBcc"},
 		{script: `addheader "X-A" "b"; redirect "f@far.test";`, has: "Return-Path: <x@far.test>\r\nX-A: b\r\nFrom:", lacks: "\nReturn-Path"},
 		{script: `addheader "From" "binh@example.org"; redirect "f@far.test";`, has: "From: x@", lacks: "binh"},
 		{script: `deleteheader "Subject"; redirect "f@far.test";`, has: "Hi.", lacks: "Hello"},

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/i18n"
-	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -48,7 +48,8 @@ func (r *run) answer(ctx context.Context, a sieve.Action) error {
 	if len(c.Entries) > 1 {
 		return withheld(i18n.Stored("userfilter.group-sender", "the sender is a group"))
 	}
-	fields := "To: <" + sender.Wire(sender.NeedsUTF8()) + ">\r\nAuto-Submitted: auto-replied\r\n" + r.references()
+	fields := compose.Addresses("To", sender.String()) + compose.Field("Auto-Submitted", "auto-replied") +
+		compose.InReplyTo(r.header.Get("Message-ID"), cmp.Or(r.header.Get("References"), r.header.Get("In-Reply-To"))) // RFC 5230 §5.8
 	return r.send(ctx, a, c, []string{sender.String()}, named[i].String(), fields)
 }
 
@@ -80,19 +81,4 @@ func (r *run) addressesIn(fields ...string) (list []smtp.Address) {
 		}
 	}
 	return list
-}
-
-// messageID matches ids that are safe to repeat: a stranger wrote them. It takes milliseconds to compile, which no command should wait for.
-var messageID = lazy.Regexp(`<[!-;=?-~]{1,900}>`)
-
-const maxReferences = 20
-
-// references are the fields that put an answer into the message's thread (RFC 5230 §5.8).
-func (r *run) references() string {
-	id := messageID().FindString(r.header.Get("Message-ID"))
-	if id == "" {
-		return ""
-	}
-	before := messageID().FindAllString(cmp.Or(r.header.Get("References"), r.header.Get("In-Reply-To")), maxReferences)
-	return "In-Reply-To: " + id + "\r\nReferences: " + strings.Join(append(before, id), "\r\n ") + "\r\n"
 }

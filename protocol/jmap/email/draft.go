@@ -1,7 +1,6 @@
 package email
 
 import (
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -13,10 +12,9 @@ import (
 
 // Draft is an Email to be created, checked against the constraints of RFC 8621 §4.6.
 type Draft struct {
-	header   header
-	root     *draftPart
-	blobIDs  []string
-	boundary string // with which all boundaries begin
+	header  header
+	root    *draftPart
+	blobIDs []string
 }
 
 // InvalidError says why an Email cannot be created. It stands for the SetError invalidProperties.
@@ -54,18 +52,15 @@ func ParseDraft(properties map[string]json.RawMessage) (*Draft, error) {
 		return nil, p.invalid
 	}
 	d := &Draft{header: header{}}
-	digest := sha256.New()
 	for _, name := range given(properties) {
 		switch name {
 		case "mailboxIds", "keywords", "receivedAt":
-			continue
 		case "bodyValues", "bodyStructure", "textBody", "htmlBody", "attachments":
 		case "id", "blobId", "threadId", "size", "hasAttachment", "preview":
 			p.refuse(name, "this property is set by the server")
 		default:
 			p.field(d.header, name, name, properties[name], emailHeaderProperty)
 		}
-		fmt.Fprintf(digest, "%q%s", name, properties[name])
 	}
 	p.readValues(properties["bodyValues"])
 	d.root = p.body(properties)
@@ -79,8 +74,7 @@ func ParseDraft(properties map[string]json.RawMessage) (*Draft, error) {
 	if p.invalid != nil {
 		return nil, p.invalid
 	}
-	// Neither base64 nor quoted-printable can have "=_" in it (RFC 2045 §6.7).
-	d.blobIDs, d.boundary = p.blobIDs, fmt.Sprintf("=_%x", digest.Sum(nil)[:12])
+	d.blobIDs = p.blobIDs
 	return d, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -30,6 +31,8 @@ type place struct {
 
 // maxParameterBytes bounds a file name or another parameter, so that its pieces are fewer than mime.MaxParams.
 const maxParameterBytes = 800
+
+const maxParameterNameBytes = 38 // half a line
 
 func (p *draftParser) part(path string, value json.RawMessage, at place) *draftPart {
 	o, err := decode[object](value, "a body part")
@@ -76,7 +79,7 @@ func (p *draftParser) text(path string, o object, name string) string {
 
 func (p *draftParser) token(path string, o object, name string) string {
 	s := p.text(path, o, name)
-	if s != "" && !isToken(s) {
+	if s != "" && !compose.IsToken(s) {
 		p.refuse(path+"/"+name, "must be a single ASCII token")
 	}
 	return s
@@ -93,13 +96,13 @@ func (p *draftParser) contentType(d *draftPart, path string, o object, at place)
 	}
 	delete(d.header, "content-type")
 	mediaType, params := mime.ParseValue(cmp.Or(value, at.mediaType, defaultType(o)))
-	if major, minor, _ := strings.Cut(mediaType, "/"); !isToken(major) || !isToken(minor) {
+	if major, minor, _ := strings.Cut(mediaType, "/"); !compose.IsToken(major) || !compose.IsToken(minor) {
 		p.refuse(source, "%.80q is not a valid media type, such as image/png", value)
 	}
 	d.mediaType = mediaType
 	for _, q := range params {
 		switch {
-		case !isToken(q.Name) || len(q.Name) > foldAt/2 || len(q.Value) > maxParameterBytes:
+		case !compose.IsToken(q.Name) || len(q.Name) > maxParameterNameBytes || len(q.Value) > maxParameterBytes:
 			p.refuse(source, "parameter %.80q is malformed or too long", q.Name)
 		case q.Name == "charset":
 			d.charset = cmp.Or(d.charset, q.Value)
@@ -169,8 +172,8 @@ func (p *draftParser) absent(path string, o object, why string, names ...string)
 
 // presentation makes the fields that say how a part is shown.
 func (p *draftParser) presentation(d *draftPart, path string, o object, at place) {
-	add := func(property, field string, words ...string) {
-		if text := fold(field, words); p.ok(path+"/"+property, checkField(text)) {
+	add := func(property, field, value string) {
+		if text, err := structured(field, value); p.ok(path+"/"+property, err) {
 			p.add(d.header, path+"/"+property, field, text)
 		}
 	}
@@ -186,20 +189,17 @@ func (p *draftParser) presentation(d *draftPart, path string, o object, at place
 			d.disposition = "inline"
 		}
 	}
-	if words := []string{d.disposition}; d.disposition != "" {
-		if d.name != "" {
-			words = append(words, parameter("filename", d.name)...)
-		}
-		add("disposition", "Content-Disposition", separated(words, ";")...)
+	if d.disposition != "" {
+		add("disposition", "Content-Disposition", d.disposition+compose.Param("filename", d.name))
 	}
 	if location := p.text(path, o, "location"); location != "" {
 		add("location", "Content-Location", location)
 	}
 	tags, err := decode[[]string](o["language"], "a list of language tags")
-	if slices.ContainsFunc(tags, func(tag string) bool { return !isToken(tag) }) {
+	if slices.ContainsFunc(tags, func(tag string) bool { return !compose.IsToken(tag) }) {
 		p.refuse(path+"/language", "must be a list of language tags")
 	}
 	if p.ok(path+"/language", err) && len(tags) > 0 {
-		add("language", "Content-Language", separated(tags, ",")...)
+		add("language", "Content-Language", strings.Join(tags, ", "))
 	}
 }

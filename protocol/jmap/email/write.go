@@ -1,16 +1,15 @@
 package email
 
 import (
-	"bufio"
 	"cmp"
 	"crypto/rand"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -28,82 +27,54 @@ func (d *Draft) Write(to io.Writer, from Source) error {
 	id := addrSpec(rand.Text() + "@" + cmp.Or(from.Domain, "localhost"))
 	for name, value := range map[string]string{"Date": from.Now.Format(time.RFC1123Z), "Message-ID": "<" + id + ">", "MIME-Version": "1.0"} {
 		if key := strings.ToLower(name); h[key].text == "" && d.root.header[key].text == "" {
-			h[key] = givenField{text: fold(name, []string{value})}
+			h[key] = givenField{text: compose.Field(name, value)}
 		}
 	}
-	w := &writer{out: bufio.NewWriterSize(to, 32<<10), draft: d, open: from.Open}
-	w.header(h)
-	if err := w.part(d.root); err != nil {
-		return err
-	}
-	return w.out.Flush()
-}
-
-// writer writes one message.
-type writer struct {
-	out        *bufio.Writer
-	draft      *Draft
-	open       func(blobID string) (io.ReadCloser, error)
-	multiparts int
-}
-
-func (w *writer) print(texts ...string) {
-	for _, s := range texts {
-		_, _ = w.out.WriteString(s) // the error stays, and Flush returns it
-	}
+	root := d.root.part(from)
+	root.Header = h.text() + root.Header
+	return root.Write(to)
 }
 
 // firstFields stand on top in this order. The others follow by name.
 var firstFields = []string{"date", "from", "sender", "reply-to", "to", "cc", "bcc", "subject", "message-id", "in-reply-to", "references"}
 
-func (w *writer) header(h header) {
+func (h header) text() string {
+	var b strings.Builder
 	for _, name := range firstFields {
-		w.print(h[name].text)
+		b.WriteString(h[name].text)
 	}
 	for _, name := range slices.Sorted(maps.Keys(h)) {
 		if !slices.Contains(firstFields, name) {
-			w.print(h[name].text)
+			b.WriteString(h[name].text)
 		}
 	}
+	return b.String()
 }
 
-func (w *writer) part(p *draftPart) error {
-	w.header(p.header)
-	if len(p.children) == 0 {
-		w.print(p.contentType(""))
-		return w.leaf(p)
-	}
-	w.multiparts++
-	boundary := fmt.Sprintf("%s_%03d", w.draft.boundary, w.multiparts)
-	w.print(p.contentType(boundary))
+// part keeps a file byte for byte, and a text readable.
+func (p *draftPart) part(from Source) compose.Part {
+	out := compose.Part{Header: p.header.text(), Type: p.contentType()}
 	for _, child := range p.children {
-		w.print("\r\n--", boundary, "\r\n")
-		if err := w.part(child); err != nil {
-			return err
-		}
+		out.Parts = append(out.Parts, child.part(from))
 	}
-	w.print("\r\n--", boundary, "--\r\n")
-	return nil
+	if p.blobID != "" {
+		out.Open = func() (io.ReadCloser, error) { return from.Open(p.blobID) }
+		if !strings.HasPrefix(p.mediaType, "message/") {
+			out.Encoding = compose.Base64
+		}
+	} else if len(p.children) == 0 {
+		out.Open = compose.Lines(p.text)
+	}
+	return out
 }
 
-func (p *draftPart) contentType(boundary string) string {
-	params := append([]mime.Param{{Name: "boundary", Value: boundary}, {Name: "charset", Value: p.charset}}, p.params...)
-	if p.mediaType == "multipart/related" && !slices.ContainsFunc(params, func(q mime.Param) bool { return q.Name == "type" }) {
-		params = append(params, mime.Param{Name: "type", Value: p.children[0].mediaType}) // RFC 2387 §3.1
+func (p *draftPart) contentType() string {
+	value := p.mediaType + compose.Param("charset", p.charset)
+	for _, q := range p.params {
+		value += compose.Param(q.Name, q.Value)
 	}
-	words := []string{p.mediaType}
-	for _, q := range params {
-		if q.Value != "" {
-			words = append(words, parameter(q.Name, q.Value)...)
-		}
+	if p.mediaType == "multipart/related" && !slices.ContainsFunc(p.params, func(q mime.Param) bool { return q.Name == "type" }) {
+		value += compose.Param("type", p.children[0].mediaType) // RFC 2387 §3.1
 	}
-	switch {
-	case needsEncoding(p.name):
-		// RFC 2047 §5 forbids encoded-words here, but Outlook writes names so, and its older versions read no others. Content-Disposition has the
-		// standard form.
-		words = append(words, `name="`+strings.Join(encodedWords(p.name), "\r\n ")+`"`)
-	case p.name != "":
-		words = append(words, parameter("name", p.name)...)
-	}
-	return fold("Content-Type", separated(words, ";"))
+	return value + compose.Param("name", p.name)
 }

@@ -3,6 +3,7 @@ package email
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	stdmime "mime"
 	"net/mail"
@@ -14,6 +15,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/compose/composetest"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
@@ -27,7 +29,7 @@ func write(t testing.TB, d *Draft, blob func(id string) string) string {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(b.String()) {
-		if text, ended := strings.CutSuffix(line, "\r\n"); !ended || len(text) > maxLineBytes || strings.ContainsAny(text, "\r\x00") {
+		if text, ended := strings.CutSuffix(line, "\r\n"); !ended || len(text) > 998 || strings.ContainsAny(text, "\r\x00") {
 			t.Fatalf("the line %q is unfit for mail", line)
 		}
 	}
@@ -61,7 +63,7 @@ func TestDraftIsReadAsItWasGiven(t *testing.T) {
 		{"partId":"2","name":"`+longName+`","disposition":"attachment"},
 		{"partId":"3","name":null,"disposition":"attachment"},{"partId":"4","name":null,"disposition":"attachment"}]`)
 	sameJSON(t, "text", o["bodyValues"], `{"1.1":{"value":"Chào anh,\n-- \nÁnh","isTruncated":false,"isEncodingProblem":false}}`)
-	if blobOf(raw, "[2]") != "\x00sheet\n" || blobOf(raw, "[3,1]") != "text\r\n" || !strings.Contains(raw, `method="REPLY"`) {
+	if blobOf(raw, "[2]") != "\x00sheet\n" || blobOf(raw, "[3,1]") != "text\r\n" || !strings.Contains(raw, `method=REPLY`) {
 		t.Errorf("the attachments are changed:\n%s", raw)
 	}
 	if raw != write(t, draftOf(letter), itself) {
@@ -197,4 +199,16 @@ func FuzzTextSurvives(f *testing.F) {
 			t.Errorf("the text became %q", got)
 		}
 	})
+}
+
+func TestDraftsAreValid(t *testing.T) {
+	all, originals := []string{}, composetest.Originals()
+	q := func(s string) []byte { return must(json.Marshal(s)) }
+	for i, text := range composetest.Texts() {
+		all = append(all, write(t, draftOf(fmt.Sprintf(`{"subject":%s,"from":[{"name":%[1]s,"email":%[2]s}],
+			"header:To:asGroupedAddresses":[{"name":%[1]s,"addresses":[{"email":%[2]s}]}],"textBody":[{"partId":"t"}],"bodyValues":{"t":{"value":%[1]s}},
+			"attachments":[{"blobId":"b","name":%[3]s},{"blobId":"b","type":"message/rfc822"}]}`,
+			q(text), q(composetest.Addresses()[i]), q(plaintext.Truncate(text, maxParameterBytes)))), func(string) string { return originals[i%len(originals)] }))
+	}
+	composetest.Check(t, all...)
 }

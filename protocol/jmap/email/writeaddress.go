@@ -3,52 +3,39 @@ package email
 import (
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
-func addressWords(list []Address) []string {
-	var words []string
+func addressList(list []Address) string {
+	var all []string
 	for _, a := range list {
-		one := phraseWords(a.Name)
-		if spec := addrSpec(a.Email); spec != "" || len(one) > 0 {
-			words = appendElement(words, append(one, "<"+spec+">"))
+		if mailbox := compose.Mailbox(nameText(a.Name), addrSpec(a.Email)); mailbox != "<>" {
+			all = append(all, mailbox)
 		}
 	}
-	return words
+	return strings.Join(all, ", ")
 }
 
-func groupWords(list []Group) []string {
-	var words []string
+func groupList(list []Group) string {
+	var all []string
 	for _, g := range list {
-		one := addressWords(g.Addresses)
-		if name := phraseWords(g.Name); len(name) > 0 {
-			// RFC 2047 §5: a blank divides an encoded-word from the colon.
-			one = append(append(name, ":"), one...)
-			one[len(one)-1] += ";"
+		members := addressList(g.Addresses)
+		if name := compose.Phrase(nameText(g.Name)); name != "" {
+			all = append(all, strings.TrimSpace(name+" : "+members)+";") // RFC 2047 §5: a space follows an encoded word
+		} else if members != "" {
+			all = append(all, members)
 		}
-		words = appendElement(words, one)
 	}
-	return words
+	return strings.Join(all, ", ")
 }
 
-// appendElement adds the words of one element to those of a list with commas.
-func appendElement(words, element []string) []string {
-	if len(words) > 0 && len(element) > 0 {
-		words[len(words)-1] += ","
-	}
-	return append(words, element...)
-}
-
-func phraseWords(name *string) []string {
+func nameText(name *string) string {
 	if name == nil {
-		return nil
+		return ""
 	}
-	text := strings.TrimSpace(oneLine(*name))
-	if text == "" || needsEncoding(text) || len(text) > maxLineBytes/4 {
-		return encodedWords(text)
-	}
-	return []string{plaintext.Quote(text)}
+	return oneLine(*name)
 }
 
 // addrSpec writes an address. A draft may have one that is half typed (RFC 8621 §4.6): that is kept in quotes, where it cannot be taken for several.

@@ -51,7 +51,7 @@ func TestDraftMayCopyPartsAndSetStructuredFieldsAsText(t *testing.T) {
 		"encoded": {"mailboxIds": {"M3": true}, "header:To:asText": "Hòa <hoa@y.org>"}}}`, u.Upload("application/pdf", "%PDF"))
 	created.Is("notCreated/encoded/properties", `["header:To:asText"]`)
 	raw, _ := u.Download(created.Text("created/k/blobId"))
-	for _, want := range []string{"Return-Path: an@example.test\r\n", "In-Reply-To: <1@y.org>\r\n", `charset="utf-8"`} {
+	for _, want := range []string{"Return-Path: an@example.test\r\n", "In-Reply-To: <1@y.org>\r\n", "charset=utf-8"} {
 		if !strings.Contains(raw, want) {
 			t.Errorf("no %q in\n%s", want, raw)
 		}

@@ -11,6 +11,7 @@ import (
 	"net/mail"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
@@ -153,11 +154,17 @@ func (x *receipt) sendReceipt(ctx context.Context) error {
 	if err := x.checkAllowed(ctx, request); err != nil {
 		return err
 	}
-	var original io.Reader
+	var original *io.SectionReader
 	if x.given.IncludeOriginalMessage {
 		original = io.NewSectionReader(body, 0, body.Size())
 	}
-	return x.submitOnce(ctx, request.To, x.notification(header).Compose(x.from, request.To, original))
+	n := x.notification(header)
+	content, w := io.Pipe()
+	var writing sync.WaitGroup
+	writing.Go(func() { w.CloseWithError(n.Write(w, x.from, request.To, original)) })
+	defer writing.Wait() // before the original is closed
+	defer content.Close()
+	return x.submitOnce(ctx, request.To, content)
 }
 
 func (x *receipt) checkAllowed(ctx context.Context, request mdn.Request) error {

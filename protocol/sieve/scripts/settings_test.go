@@ -56,7 +56,7 @@ func TestVacationSaysTheWordsAsTheyAre(t *testing.T) {
 	if !both.MIME || both.Handle == plain.Handle {
 		t.Errorf("MIME %t, handle %s", both.MIME, both.Handle)
 	}
-	parts := multipart.NewReader(strings.NewReader(both.Body), "notice")
+	parts := multipart.NewReader(strings.NewReader(both.Body), strings.Split(both.Body, `"`)[1])
 	for _, want := range []string{text, html} {
 		p, err := parts.NextPart()
 		r.want(nil, err)

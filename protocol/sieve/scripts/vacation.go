@@ -3,7 +3,6 @@ package scripts
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/store"
@@ -134,21 +134,20 @@ func nowIs(relation string, t time.Time) string {
 	return fmt.Sprintf(`currentdate :zone "+0000" :value %q "iso8601" %q`, relation, t.Format("2006-01-02T15:04:05"))
 }
 
-// entity is the notice as MIME. No line of base64 can be taken for the boundary.
+// entity is the auto-reply as MIME.
 func (v Vacation) entity() string {
-	if v.Text == "" {
-		return textPart("html", v.HTML)
+	body := textPart("html", v.HTML)
+	if v.Text != "" {
+		body = compose.Multipart("alternative", textPart("plain", v.Text), body)
 	}
-	return "Content-Type: multipart/alternative; boundary=notice\r\n\r\n--notice\r\n" + textPart("plain", v.Text) +
-		"--notice\r\n" + textPart("html", v.HTML) + "--notice--\r\n"
+	var b strings.Builder
+	_ = body.Write(&b) // memory cannot fail
+	return b.String()
 }
 
-func textPart(subtype, text string) string {
-	part := []byte("Content-Type: text/" + subtype + "; charset=utf-8\r\nContent-Transfer-Encoding: base64\r\n\r\n")
-	for line := range slices.Chunk([]byte(withCRLF(text)), 57) { // RFC 2045 §6.8: 76 characters
-		part = append(base64.StdEncoding.AppendEncode(part, line), "\r\n"...)
-	}
-	return string(part)
+// textPart uses base64, in which Vietnamese text grows least.
+func textPart(subtype, text string) compose.Part {
+	return compose.Part{Type: "text/" + subtype + "; charset=utf-8", Encoding: compose.Base64, Open: compose.String(withCRLF(text))}
 }
 
 func withCRLF(text string) string {

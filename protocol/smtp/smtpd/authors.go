@@ -9,7 +9,7 @@ import (
 	"net/mail"
 	"strings"
 
-	"github.com/quorumail/quorumail/internal/plaintext"
+	"github.com/quorumail/quorumail/internal/compose"
 	mailmime "github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store/delegation"
@@ -127,20 +127,7 @@ func wellFormed(value string, authors []author) bool {
 func writeAuthors(field string, authors []author) string {
 	var list []string
 	for _, a := range authors {
-		text := "<" + a.address.Wire(false) + ">"
-		if a.name != "" {
-			text = writeName(a.name) + " " + text
-		}
-		list = append(list, text)
+		list = append(list, compose.Mailbox(a.name, a.address.Wire(false)))
 	}
-	return field + ": " + strings.Join(list, ",\r\n ") + "\r\n"
-}
-
-// writeName is a display name in quotes, or encoded where it is not ASCII.
-func writeName(name string) string {
-	name = plaintext.ReplaceControls(name, -1)
-	if !plaintext.IsASCII(name) {
-		return strings.ReplaceAll(mime.QEncoding.Encode("utf-8", name), "?= =?", "?=\r\n =?")
-	}
-	return plaintext.Quote(name)
+	return compose.Field(field, strings.Join(list, ", "))
 }

@@ -3,6 +3,8 @@ package smtpd
 import (
 	"strings"
 	"testing"
+
+	"github.com/quorumail/quorumail/internal/compose/composetest"
 )
 
 // submitted hands a header in as alice and returns the reply, and the message's header as it is kept.
@@ -32,7 +34,7 @@ func TestFromAsProgramsWriteIt(t *testing.T) {
 		"a semicolon at the end":      {"Orders <alice@example.test>;", `"Orders" <alice@example.test>`},
 		"Latin-1 in the name":         {"\"M\xfcller\" <alice@example.test>", "=?utf-8?q?M=C3=BCller?= <alice@example.test>"},
 		"another's address as a name": {"boss@example.test <alice@example.test>", `"boss@example.test" <alice@example.test>`},
-		"two that are her own":        {"alice@example.test <alice@example.test>, alias@example.test", "\"alice@example.test\" <alice@example.test>,\r\n <alias@example.test>"},
+		"two that are her own":        {"alice@example.test <alice@example.test>, alias@example.test", "\"alice@example.test\" <alice@example.test>, <alias@example.test>"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if head := submitted(t, "From: "+tc.from, "250*"); !strings.Contains(head, "\r\nFrom: "+tc.want+"\r\n") {
@@ -90,4 +92,14 @@ func TestForeignRecipientsKeepTheirCase(t *testing.T) {
 	if q := r.one().msg.Queued; len(q) != 1 || q[0].Address != "Bounce+AbC=123@elsewhere.example" || q[0].Original != "" {
 		t.Errorf("queued %v", q)
 	}
+}
+
+func TestRepairedAuthorsAreValid(t *testing.T) {
+	var all []string
+	for _, name := range composetest.Texts() {
+		a := author{name: name}
+		a.address.Local, a.address.Domain = "a b", "bücher.example"
+		all = append(all, writeAuthors("From", []author{a, a})+"Date: Sat, 05 Dec 2026 10:00:00 +0700\r\n\r\n")
+	}
+	composetest.Check(t, all...)
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"mime"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/compose"
 )
 
 // Bounds on a message of BODY=BINARYMIME.
@@ -187,7 +189,7 @@ func (t *textual) beginPart(header []byte) error {
 // relabel writes a header with another encoding in the place of binary.
 func (t *textual) relabel(h *head, binary bool, encoding string) {
 	if binary {
-		h.replace("Content-Transfer-Encoding", "Content-Transfer-Encoding: "+encoding+"\r\n")
+		h.replace("Content-Transfer-Encoding", compose.Content("", encoding))
 	}
 	_ = h.writeTo(&t.out) // memory
 }

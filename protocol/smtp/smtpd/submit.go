@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -24,7 +25,7 @@ func (s *intake) missing(m *incoming) string {
 	var added strings.Builder
 	if m.head.count("message-id") == 0 {
 		m.messageID = fmt.Sprintf("<%s.%s@%s>", m.t.queueID, smtp.NewQueueID(m.now), s.srv.cfg.Hostname)
-		added.WriteString("Message-ID: " + m.messageID + "\r\n")
+		added.WriteString(compose.Field("Message-ID", m.messageID))
 	}
 	if m.head.count("date") == 0 {
 		fmt.Fprintf(&added, "Date: %s\r\n", m.now.Format("Mon, 2 Jan 2006 15:04:05 -0700"))

@@ -3,10 +3,10 @@ package score
 import (
 	"cmp"
 	"math"
-	"mime"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/bayes"
 )
@@ -75,9 +75,7 @@ func (s *Sample) markWords(v *filter.Verdict, site Site) {
 	if len(words) == 0 {
 		return
 	}
-	encoded := mime.BEncoding.Encode("utf-8", strings.Join(words, ", "))
-	folded := strings.NewReplacer(", ", ",\r\n ", "?= =?", "?=\r\n =?").Replace(encoded)
-	v.Headers = append(v.Headers, WordsField+": "+folded+"\r\n")
+	v.Headers = append(v.Headers, compose.Text(WordsField, strings.Join(words, ", ")))
 }
 
 // spamWords returns the strongest words of the text, or none if the header decided.

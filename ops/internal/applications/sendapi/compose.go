@@ -17,6 +17,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/email"
@@ -134,7 +135,6 @@ func (c *composer) setHeaders(v value) {
 }
 
 func (c *composer) setHeader(name, text string) {
-	const maxFieldBytes = 998 // of one line; RFC 5322 §2.1.1
 	field, property, lower := "headers."+name, "header:"+name, strings.ToLower(name)
 	switch {
 	case strings.ContainsAny(name, ": "):
@@ -147,14 +147,14 @@ func (c *composer) setHeader(name, text string) {
 	case lower == "message-id":
 		c.set(field, property+":asMessageIds", []string{text})
 	case lower == "in-reply-to" || lower == "references":
-		c.set(field, property+":asMessageIds", strings.Fields(text))
+		c.set(field, property+":asMessageIds", strings.Fields(strings.NewReplacer(">,", "> ", "><", "> <").Replace(text))) // Outlook joins them with commas
 	case lower == "date":
 		date, err := mail.ParseDate(text)
 		if err != nil {
 			c.fail(field, "must be a date such as Mon, 02 Feb 2026 09:30:00 +0700")
 		}
 		c.set(field, property+":asDate", date)
-	case plaintext.IsASCII(text) && len(name+": "+text) <= maxFieldBytes:
+	case plaintext.IsASCII(text) && len(name+": "+text) <= compose.MaxLineBytes:
 		c.set(field, property, " "+text)
 	case lower == "list-id" && !plaintext.IsASCII(text):
 		c.set(field, property, c.listID(field, text))
@@ -181,8 +181,8 @@ func (c *composer) listID(field, text string) string {
 		c.fail(field, "must be a name and an ASCII identifier, such as News <news.example.org>")
 		return ""
 	}
-	name := mime.BEncoding.Encode("UTF-8", strings.Trim(text[:i], `" `))
-	return " " + strings.ReplaceAll(name, " ", "\r\n ") + " <" + id + ">"
+	value := compose.Field("List-Id", compose.Mailbox(strings.Trim(text[:i], `" `), id))
+	return strings.TrimSuffix(value[len("List-Id:"):], "\r\n")
 }
 
 func (c *composer) addressList(field, text string) (list []email.Address) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/quorumail/quorumail/internal/compose/composetest"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 )
 
@@ -39,8 +40,8 @@ func TestOnlyTheNamesInStructuredHeadersAreEncoded(t *testing.T) {
 	r.expect(200, r.post("k", `{"to": "a@y.org", "text": "x", "headers": {"List-ID": "\"Tin, mới\" <news.x.vn>",
 		"Disposition-Notification-To": "Cửa hàng <shop@x.vn>, b@x.vn"}}`))
 	m := r.lastMessage("a@y.org")
-	for name, want := range map[string]string{"List-Id": "=?UTF-8?b?VGluLCBt4bubaQ==?= <news.x.vn>",
-		"Disposition-Notification-To": "=?UTF-8?B?Q+G7rWEgaMOgbmc=?= <shop@x.vn>, <b@x.vn>"} {
+	for name, want := range map[string]string{"List-Id": "=?utf-8?b?VGluLCBt4bubaQ==?= <news.x.vn>",
+		"Disposition-Notification-To": "=?utf-8?q?C=E1=BB=ADa_h=C3=A0ng?= <shop@x.vn>, <b@x.vn>"} {
 		if got := m.Header.Get(name); got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
@@ -123,4 +124,15 @@ func TestRefusedRequestsSendNothing(t *testing.T) {
 	r.verdict = smtpd.Verdict{Action: smtpd.Tempfail}
 	r.expect(429, r.post("k", order)).Is("type", `"deferred"`)
 	r.expectAccepted(0)
+}
+
+func TestMessagesAreValid(t *testing.T) {
+	r, long := newRig(t), strings.Repeat("Bản tin, ", 40)+"mới"
+	r.expect(200, r.post("k", fmt.Sprintf(`{"to": [{"name": %q, "email": "an@bücher.example"}], "subject": %[1]q, "text": %[1]q,
+		"attachments": [{"filename": %[1]q, "content": "AAEC", "content_type": "message/rfc822"}],
+		"headers": {"References": %[2]q, "List-Id": %[3]q}}`, long, composetest.References(), long+" <news.x.vn>")))
+	m := composetest.Check(t, r.last.Load().text.String())[0]
+	if m.Header["references"] != strings.ReplaceAll(composetest.References(), ",", " ") || m.Parts[1].Filename != long {
+		t.Errorf("got %q", m)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/membudget"
@@ -114,7 +115,7 @@ func (m *message) setID(h mime.Header) error {
 	ids := h.Values("message-id")
 	if len(ids) == 0 {
 		m.id = "<" + rand.Text() + "@" + asciiDomain(m.From) + ">"
-		m.Content = io.MultiReader(strings.NewReader("Message-ID: "+m.id+"\r\n"), m.Content)
+		m.Content = io.MultiReader(strings.NewReader(compose.Field("Message-ID", m.id)), m.Content)
 		return nil
 	}
 	m.id = strings.TrimSpace(ids[0])

@@ -5,12 +5,12 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"net/mail"
 	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -46,16 +46,16 @@ func (d *delivery) message(trusted bool) (io.Reader, error) {
 	})
 	for i, f := range h {
 		if f.Is("from", "sender", "reply-to", "to", "cc", "resent-from", "resent-sender", "resent-to", "resent-cc") {
-			h[i].Value = d.completeField(f, trusted)
+			h[i] = d.completeField(f, trusted)
 		}
 	}
 	if author.IsNull() {
 		author = d.complete(smtp.Address{Local: "MAILER-DAEMON"}, trusted)
 	}
 	for _, f := range []maildrop.Field{
-		{Name: "From", Value: " " + formatMailbox(r.FullName, author)},
-		{Name: "Date", Value: " " + r.Time.Format(time.RFC1123Z)},
-		{Name: "Message-ID", Value: " <" + r.key() + "@" + r.Hostname + ">"},
+		field("From", formatMailbox(r.FullName, author)),
+		field("Date", r.Time.Format(time.RFC1123Z)),
+		field("Message-ID", "<"+r.key()+"@"+r.Hostname+">"),
 	} {
 		if !h.Has(strings.ToLower(f.Name)) {
 			h = append(h, f)
@@ -63,8 +63,7 @@ func (d *delivery) message(trusted bool) (io.Reader, error) {
 	}
 	text := bufio.NewReaderSize(body, sniffBytes)
 	if !h.Has("mime-version", "content-type", "content-transfer-encoding", "dkim-signature") && startsAsUTF8(text) {
-		h = append(h, maildrop.Header{{Name: "MIME-Version", Value: " 1.0"},
-			{Name: "Content-Type", Value: " text/plain; charset=utf-8"}, {Name: "Content-Transfer-Encoding", Value: " 8bit"}}...)
+		h = append(h, field("MIME-Version", "1.0"), field("Content-Type", "text/plain; charset=utf-8"), field("Content-Transfer-Encoding", "8bit"))
 	}
 	return h.Join(text), nil
 }
@@ -97,15 +96,22 @@ func startsAsUTF8(body *bufio.Reader) bool {
 
 // completeField adds the domain to the user names in an address field. A field without user names
 // stays as it is, byte for byte.
-func (d *delivery) completeField(f maildrop.Field, trusted bool) string {
+func (d *delivery) completeField(f maildrop.Field, trusted bool) maildrop.Field {
 	var b strings.Builder
-	changed, separator := false, " "
-	for _, item := range f.Addresses() {
+	changed, separator, items := false, " ", f.Addresses()
+	for i, item := range items {
 		switch a := (smtp.Address{Local: item.Mailbox, Domain: item.Host}); {
-		case isName(item): // the first half of a display name with an unquoted comma
-			b.WriteString(separator + smtp.Quote(item.Name))
+		case isName(item) && i+1 < len(items) && items[i+1].Name != "": // a display name with an unquoted comma
+			items[i+1].Name = item.Name + ", " + items[i+1].Name
+			continue
+		case isName(item):
+			b.WriteString(separator + compose.Phrase(mime.DecodeHeader(item.Name)))
 		case item.Kind == mime.GroupStart:
-			b.WriteString(separator + smtp.Quote(item.Mailbox) + ":")
+			name := smtp.Quote(item.Mailbox)
+			if compose.NeedsEncoding(name) {
+				name = compose.Phrase(mime.DecodeHeader(item.Mailbox)) + " "
+			}
+			b.WriteString(separator + name + ":")
 			separator = " "
 			continue
 		case item.Kind == mime.GroupEnd:
@@ -114,17 +120,22 @@ func (d *delivery) completeField(f maildrop.Field, trusted bool) string {
 			changed = changed || d.isUserName(a)
 			b.WriteString(separator + formatMailbox(item.Name, d.complete(a, trusted)))
 		}
-		separator = ",\r\n "
+		separator = ", "
 	}
 	if !changed {
-		return f.Value
+		return f
 	}
-	return b.String()
+	return field(f.Name, b.String())
 }
 
 func formatMailbox(name string, a smtp.Address) string {
-	if name = plaintext.ReplaceControls(plaintext.Truncate(mime.DecodeHeader(name), maxNameBytes), ' '); name == "" {
+	if name = plaintext.Truncate(mime.DecodeHeader(name), maxNameBytes); name == "" {
 		return a.Wire(false)
 	}
-	return (&mail.Address{Name: name, Address: a.Local + "@" + smtp.DomainOf(a.Wire(false))}).String()
+	return compose.Mailbox(name, a.Wire(false))
+}
+
+func field(name, value string) maildrop.Field {
+	_, folded, _ := strings.Cut(compose.Field(name, value), ":")
+	return maildrop.Field{Name: name, Value: strings.TrimSuffix(folded, "\r\n")}
 }
