@@ -109,7 +109,7 @@ func FuzzFields(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		for _, field := range []string{Field("X", s), Text("X", s), Addresses("X", s), Field("X", Phrase(s)), Field("X", "a"+Param("b", s))} {
+		for _, field := range []string{Field("X", s), Line("X", s), Text("X", s), Addresses("X", s), Field("X", Phrase(s)), Field("X", "a"+Param("b", s))} {
 			start := "X:"
 			for line := range strings.Lines(field) {
 				text := strings.TrimSuffix(line, crlf)

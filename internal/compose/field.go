@@ -47,6 +47,14 @@ func Field(name, value string) string {
 	return fold(name, append(words, value[start:]))
 }
 
+// Line is Field for reports that programs read line by line. It folds only if it must.
+func Line(name, value string) string {
+	if value = strings.Trim(oneLine(value), " "); value == "" {
+		return ""
+	}
+	return fold(name, []string{value})
+}
+
 // Text returns an unstructured field such as Subject. Readers decode it to the same text, except
 // that control characters become spaces.
 func Text(name, text string) string {

@@ -97,7 +97,7 @@ func ValidExtension(name string) bool {
 // format returns the fields. A value cannot add a line, whatever it contains.
 func (r *Report) format() string {
 	var b strings.Builder
-	add := func(name, value string) { b.WriteString(compose.Field(name, plaintext.Truncate(value, maxValueBytes))) }
+	add := func(name, value string) { b.WriteString(compose.Line(name, plaintext.Truncate(value, maxValueBytes))) }
 	for _, f := range r.textFields() {
 		add(f.name, *f.value)
 	}

@@ -607,3 +607,12 @@ func (l *lines) Read(p []byte) (int, error) {
 type counter int64
 
 func (c *counter) Write(p []byte) (int, error) { *c += counter(len(p)); return len(p), nil }
+
+// Many bounce processors do not unfold.
+func TestLongRecipientStaysOnItsLine(t *testing.T) {
+	r, to := failure(t), strings.Repeat("x", 60)+"@example.org"
+	r.Recipients[0].Final = address(t, to)
+	if notice := build(t, r); !strings.Contains(notice, "\r\nFinal-Recipient: rfc822; "+to+"\r\n") {
+		t.Error(notice)
+	}
+}

@@ -26,8 +26,8 @@ func (r *Report) statusPart() compose.Part {
 	if global { // RFC 6533 §4
 		mediaType = "message/global-delivery-status"
 	}
-	groups := []string{compose.Field("Original-Envelope-Id", asciiText(r.EnvID, 100)) + // RFC 3461 §4.4: 100 characters
-		compose.Field("Reporting-MTA", "dns; "+r.ReportingMTA) + compose.Date("Arrival-Date", r.Arrival)}
+	groups := []string{compose.Line("Original-Envelope-Id", asciiText(r.EnvID, 100)) + // RFC 3461 §4.4: 100 characters
+		compose.Line("Reporting-MTA", "dns; "+r.ReportingMTA) + compose.Date("Arrival-Date", r.Arrival)}
 	for _, to := range r.Recipients {
 		groups = append(groups, r.recipientFields(to, global))
 	}
@@ -37,12 +37,12 @@ func (r *Report) statusPart() compose.Part {
 // recipientFields: RFC 3464 §2.3.
 func (r *Report) recipientFields(to Recipient, raw bool) (f string) {
 	action := r.actionOf(to)
-	f += compose.Field("Original-Recipient", originalRecipient(to.Original, raw))
-	f += compose.Field("Final-Recipient", typedAddress(to.Final, raw))
-	f += compose.Field("Action", action.action())
-	f += compose.Field("Status", r.statusOf(to))
+	f += compose.Line("Original-Recipient", originalRecipient(to.Original, raw))
+	f += compose.Line("Final-Recipient", typedAddress(to.Final, raw))
+	f += compose.Line("Action", action.action())
+	f += compose.Line("Status", r.statusOf(to))
 	if to.answered() { // §2.3.5: the MTA that reported this to us
-		f += compose.Field("Remote-MTA", "dns; "+to.RemoteMTA)
+		f += compose.Line("Remote-MTA", "dns; "+to.RemoteMTA)
 	}
 	text := clean(to.Diagnostic, maxDiagnostic)
 	if !raw {
