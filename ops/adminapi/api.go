@@ -39,6 +39,8 @@ type Config struct {
 	Rejections func(context.Context, rejections.Query) (rejections.Result, peercall.Missing)
 	// OpenBody reads a message. "quarantine.preview" needs it.
 	OpenBody func(context.Context, store.BodyID) (blob.Reader, error)
+	// Outbox may be nil.
+	Outbox Outbox
 }
 
 // Store is the node's copy of the state; *replica.Replica is one.

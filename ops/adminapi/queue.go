@@ -38,6 +38,9 @@ func (a *API) scanned(ctx context.Context, filter admin.QueueFilter, f func(*que
 			return err
 		}
 		s.tenant = tenantOf(ctx, v)
+		if s.outbox, err = readOutbox(v, a.cfg.Outbox); err != nil {
+			return err
+		}
 		return f(s, servers)
 	})
 }
@@ -103,6 +106,9 @@ func (a *API) countQueue(ctx context.Context, r admin.QueueCountRequest) (out ad
 			}
 			return true, nil
 		})
+		if out.Last >= firstOutboxMessage && out.Next == nil { // see isAfter
+			out.Last = max(out.Last, outboxNumber(s.now.UnixMilli()))
+		}
 		return err
 	})
 	return out, err
@@ -120,6 +126,10 @@ func (a *API) showQueue(ctx context.Context, r admin.QueueShowRequest) (out admi
 			if len(m.Entries) > 0 {
 				out.Messages = append(out.Messages, m)
 			}
+		}
+		waiting, err := s.showOutbox(servers)
+		if out.Messages = append(out.Messages, waiting...); err != nil {
+			return err
 		}
 		t, err := traceOf(s.v, s.tenant, r.ID, 0, servers)
 		if err != nil {
@@ -220,12 +230,14 @@ func (a *API) actOnQueue(ctx context.Context, r admin.QueueActRequest) (out admi
 		return out, store.Errorf(store.ErrInvalid, "unknown queue action %q: choose retry, hold, release, bounce or delete", r.Action)
 	}
 	op := &storepb.QueueAdmin{Action: uint32(act.action), Who: r.Who, Reason: r.Reason}
+	var outbox []outboxMessage
 	err = a.scanned(ctx, r.Filter, func(s *queueScan, _ names) (err error) {
 		s.tenant.sign(op)
+		outbox = s.outbox
 		out.Next, err = s.each(r.From, maxQueueScan, func(e *storepb.QueueEntry, m *storepb.QueueMessage) (bool, error) {
 			switch {
-			case r.UpTo != 0 && e.Message > r.UpTo:
-				return false, nil
+			case isAfter(e, r.UpTo):
+				return e.Message <= r.UpTo, nil
 			case act.fits(e) && !staysQuarantined(e, act.action, r.Filter) && s.tenant.mayAct(act.action, e, m):
 				op.Refs = append(op.Refs, &storepb.QueueRef{Message: e.Message, Number: e.Number, Epoch: e.Epoch})
 			default:
@@ -238,6 +250,9 @@ func (a *API) actOnQueue(ctx context.Context, r admin.QueueActRequest) (out admi
 		}
 		return err
 	})
+	if err == nil {
+		err = a.actOnOutbox(ctx, outbox, op, &out)
+	}
 	if err != nil || len(op.Refs) == 0 {
 		return out, err
 	}

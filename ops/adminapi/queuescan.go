@@ -35,6 +35,7 @@ type queueScan struct {
 	reason    string
 	owners    map[string]bool
 	tenant    *tenant
+	outbox    []outboxMessage
 
 	last *storepb.QueueMessage // of the entry before
 }
@@ -91,7 +92,7 @@ func (s *queueScan) findMessages() error {
 func (s *queueScan) each(from admin.QueuePlace, limit int, f func(*storepb.QueueEntry, *storepb.QueueMessage) (bool, error)) (*admin.QueuePlace, error) {
 	w := &queueWalk{scan: s, left: limit, f: f}
 	if len(s.filter.IDs) == 0 {
-		return w.result(s.v.QueueEntries(from.Message, from.Number, w.visit))
+		return w.outbox(from, s.v.QueueEntries(from.Message, from.Number, w.visit))
 	}
 	for _, id := range s.messages {
 		if id < from.Message {
@@ -107,7 +108,7 @@ func (s *queueScan) each(from admin.QueuePlace, limit int, f func(*storepb.Queue
 			return next, err
 		}
 	}
-	return nil, nil
+	return w.outbox(from, nil)
 }
 
 // queueWalk is one go of a scan.

@@ -80,10 +80,14 @@ func (t *tenant) removedAddress(id uint64) string {
 // counts are the figures of the queues as far as the caller sees them.
 func (s *queueScan) counts() (counts admin.QueueCounts, err error) {
 	if s.tenant == nil {
-		return QueueCounts(s.v)
+		counts, err = QueueCounts(s.v)
+		for _, m := range s.outbox {
+			counts.In += uint64(len(m.entries))
+		}
+		return counts, err
 	}
 	of := map[store.Queue]uint64{}
-	all := &queueScan{v: s.v, now: s.now, tenant: s.tenant}
+	all := &queueScan{v: s.v, now: s.now, tenant: s.tenant, outbox: s.outbox}
 	_, err = all.each(admin.QueuePlace{}, 5*maxQueueScan, func(e *storepb.QueueEntry, _ *storepb.QueueMessage) (bool, error) {
 		if of[store.Queue(e.Queue)]++; e.Held {
 			counts.Held++

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/outbound"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -130,6 +131,20 @@ func (c *filters) scan(ctx context.Context, m *filter.Message) (filter.Verdict, 
 		return filter.Allowed(ctx, m, v, c.mandatory(v), c.auth.checker())
 	}
 	return v, err
+}
+
+// predict is decide without counting. It fails only if nothing but a missing scan holds the message up.
+func (c *filters) predict(ctx context.Context, m *filter.Message) (filter.Verdict, error) {
+	v, err := c.scan(ctx, m)
+	switch {
+	case c.outbound.IsBlocked(store.AccountID(m.Account)):
+		v.Action = max(v.Action, filter.Hold)
+	case v.Action == filter.Hold && v.Unchecked && len(v.Rules) == 0:
+		return v, filter.ErrUndecided
+	case v.Action < filter.Junk:
+		return v, err
+	}
+	return v, nil
 }
 
 // decide returns the final verdict on a message.

@@ -33,11 +33,17 @@ func (c *filters) Check(ctx context.Context, m *smtpd.CheckedMessage) (smtpd.Ver
 	if m.TLS != nil {
 		fm.TLS, fm.Cipher = strings.ReplaceAll(tls.VersionName(m.TLS.Version), "TLS ", "TLSv"), tls.CipherSuiteName(m.TLS.CipherSuite)
 	}
-	v, err := c.decide(ctx, fm)
+	decide := c.decide
+	if m.Trial {
+		decide = c.predict
+	}
+	v, err := decide(ctx, fm)
 	if err != nil {
 		return smtpd.Verdict{}, err
 	}
-	c.auto.noteSent(fm, v)
+	if !m.Trial {
+		c.auto.noteSent(fm, v)
+	}
 	return smtpd.Verdict{Action: smtpdActions[v.Action], Headers: v.Headers, Changes: v.Changes, Reply: v.Reply, Rules: v.Rules, Notes: v.Notes,
 		Junk: v.Junk, JunkFor: v.JunkFor, Unchecked: v.Unchecked}, nil
 }

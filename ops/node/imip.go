@@ -12,14 +12,19 @@ import (
 	"github.com/quorumail/quorumail/queue/dsn"
 )
 
+// calendarMail is filled in after the calendar service is created, because each needs the other.
+type calendarMail struct{ *imip.Service }
+
 // runCalendarMail sends and applies invitations by mail, and sends reminders.
-func (n *node) runCalendarMail(ctx context.Context) error {
+func (n *node) runCalendarMail(ctx context.Context) error { return n.calendarMail.Run(ctx) }
+
+func (n *node) openCalendarMail() error {
 	server, err := smtpd.New(n.smtpConfig(smtpd.JMAP, nil))
 	if err != nil {
 		return err
 	}
 	lookup, book := n.directory.Lookup, colleagues.NewBook(n.replica, n.seesSite)
-	return imip.New(imip.Config{Store: n.replica, Calendars: n.calendars, SMTP: server, Pusher: n.pusher, Letters: n.mailflow.Letters(),
+	n.calendarMail.Service = imip.New(imip.Config{Store: n.replica, Calendars: n.calendars, SMTP: server, Pusher: n.pusher, Letters: n.mailflow.Letters(),
 		MaySendAs:      n.directory.MaySendAs,
 		AddsInvitation: func(user, sender string) (bool, error) { return n.addsInvitation(book, user, sender) },
 		Languages: func(external bool) []dsn.Language {
@@ -29,7 +34,8 @@ func (n *node) runCalendarMail(ctx context.Context) error {
 			return config.NoticeLanguages.From(lookup)
 		},
 		Zone:     func() *time.Location { return config.SiteTimeZone.From(lookup) },
-		IsLeader: n.roster.IsLeader, Now: time.Now, Metrics: n.meters.IMIP, Logger: n.log}).Run(ctx)
+		IsLeader: n.roster.IsLeader, Now: time.Now, Metrics: n.meters.IMIP, Logger: n.log})
+	return nil
 }
 
 // addsInvitation applies the setting calendar.add_invitations to an authenticated sender.

@@ -89,7 +89,7 @@ func smtpCounts(listener string, most int, lookup config.Lookup) smtpd.Counts {
 
 func (n *node) registerMailFlow(s *admin.Server) {
 	api := adminapi.New(adminapi.Config{Store: n.replica, Self: string(n.id.ID), Secrets: &n.keys.Sealer, Reporter: n.mailflow.Reporter, Logger: n.log,
-		Rejections: n.gatherRejections, OpenBody: n.replica.OpenBody})
+		Rejections: n.gatherRejections, OpenBody: n.replica.OpenBody, Outbox: &n.calendarMail})
 	api.Register(s)
 	api.RegisterSpam(s, n.mailflow.SpamSite, n.directory.Lookup)
 	api.RegisterSieve(s, n.scripts, n.mailflow.Sorter)

@@ -162,6 +162,7 @@ type node struct {
 	submissions  *submission.Service
 	pusher       *push.Pusher
 	calendars    *calservice.Service
+	calendarMail calendarMail
 	jmap         *jmapd.Server
 	restrictions *restriction.Service
 	addressBooks *contacts.Books // set by openJMAP
@@ -286,6 +287,9 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	n.openCalendars()
 	n.openFetching()
 	if err := n.openJMAP(); err != nil {
+		return err
+	}
+	if err := n.openCalendarMail(); err != nil {
 		return err
 	}
 	if err := n.openBackups(); err != nil {

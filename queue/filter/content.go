@@ -29,6 +29,7 @@ type content struct {
 
 	raw       *randomAccess
 	unwrapped io.ReaderAt
+	calendars calendars
 }
 
 // cancellable is a reader that ends with its context.
@@ -94,7 +95,7 @@ func (c *content) header(ctx context.Context) (mime.Header, error) {
 	return h, nil
 }
 
-// structure finds the parts of the message, including those inside winmail.dat and opaque-signed
+// structure finds the parts of the message, including those inside calendars, winmail.dat and opaque-signed
 // S/MIME. They can be read until close is called.
 func (c *content) structure(ctx context.Context) (*mime.Structure, error) {
 	r, err := c.m.OpenContext(ctx)
@@ -113,8 +114,10 @@ func (c *content) structure(ctx context.Context) (*mime.Structure, error) {
 			return nil, err
 		}
 	}
-	c.unwrapped, c.cut = unwrapped, c.cut || st.Truncated
-	return st, nil
+	c.calendars = calendars{message: unwrapped}
+	err = c.calendars.open(st)
+	c.unwrapped, c.cut = &c.calendars, c.cut || st.Truncated || c.calendars.cut
+	return st, err
 }
 
 func (c *content) close() {

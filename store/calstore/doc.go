@@ -15,7 +15,7 @@
 // Memos of the kind "calendar" belong to an account, count against its quota, and return with it
 // after an undelete. CAL is the id of a calendar, and NAME that of an object in it.
 //
-//	h                 changes with each write to the account; its count is the number of objects
+//	h                 changes with each write to the account; it counts objects and unsolicited bytes
 //	c CAL             a Calendar, as JSON
 //	t CAL             changes with each write to the calendar; it counts objects and tombstones
 //	f CAL             the revision before which the calendar's changes are unknown (uvarint)

@@ -21,6 +21,9 @@ type Entry struct {
 	Start, End time.Time
 	SizeBytes  int
 	Flags      Flags
+	// Sender is not 0 if somebody else stored the object without the owner's consent. It is a hash of
+	// their address.
+	Sender uint32
 
 	// Revision is that of its last change, Created that of its first, and Scheduled that of the last
 	// one which was more than an attendee's answer (RFC 6638 §3.2.10). In an Entry that is being
@@ -47,7 +50,19 @@ func (e *Entry) MayOverlap(start, end time.Time) bool {
 	return (start.IsZero() || e.End.IsZero() || e.End.After(start)) && (end.IsZero() || e.Start.IsZero() || e.Start.Before(end))
 }
 
+// UnsolicitedBytes returns what an object with a Sender occupies, with an allowance for its index.
+// It returns 0 for other objects, and for nil.
+func (e *Entry) UnsolicitedBytes() int64 {
+	if e == nil || e.Sender == 0 {
+		return 0
+	}
+	return int64(e.SizeBytes+len(e.UID)) + 1<<10
+}
+
 const openSide = math.MinInt64
+
+// senderShift puts Sender into the varint of the flags, where older releases ignore it.
+const senderShift = 16
 
 // encode writes six varints, and then Type, ID and UID with a slash between them.
 func (e *Entry) encode() (b []byte) {
@@ -57,7 +72,7 @@ func (e *Entry) encode() (b []byte) {
 		}
 		return t.Unix()
 	}
-	for _, n := range []int64{seconds(e.Start), seconds(e.End), int64(e.SizeBytes), int64(e.Flags), int64(e.Created), int64(e.Scheduled)} {
+	for _, n := range []int64{seconds(e.Start), seconds(e.End), int64(e.SizeBytes), int64(e.Flags) | int64(e.Sender)<<senderShift, int64(e.Created), int64(e.Scheduled)} {
 		b = binary.AppendVarint(b, n)
 	}
 	return append(b, e.Type+"/"+e.ID+"/"+e.UID...)
@@ -79,7 +94,7 @@ func decodeEntry(name string, m *storepb.Memo) (*Entry, error) {
 		}
 		return time.Unix(seconds, 0).UTC()
 	}
-	e := &Entry{Name: name, Start: at(numbers[0]), End: at(numbers[1]), SizeBytes: int(numbers[2]), Flags: Flags(numbers[3]),
+	e := &Entry{Name: name, Start: at(numbers[0]), End: at(numbers[1]), SizeBytes: int(numbers[2]), Flags: Flags(numbers[3]), Sender: uint32(numbers[3] >> senderShift),
 		Revision: m.Revision, Created: cmp.Or(uint64(numbers[4]), m.Revision), Scheduled: cmp.Or(uint64(numbers[5]), m.Revision)}
 	e.Type, e.ID, _ = strings.Cut(string(raw), "/")
 	e.ID, e.UID, _ = strings.Cut(e.ID, "/")

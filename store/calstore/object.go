@@ -91,7 +91,7 @@ func (tx *Tx) Put(ref Ref, e Entry, data []byte) error {
 		err = errors.Join(tx.touch(ref, 1, 0), tx.index(at, &e, true))
 	}
 	e.SizeBytes = len(data)
-	return errors.Join(err, tx.touch(ref, 0, 0), tx.set(at.key("i"), e.encode()), tx.set(at.key("d"), data))
+	return errors.Join(err, tx.touch(ref, 0, 0), tx.countUnsolicited(ref.Owner, old, &e), tx.set(at.key("i"), e.encode()), tx.set(at.key("d"), data))
 }
 
 // Delete removes an object, and leaves a tombstone.
@@ -101,7 +101,30 @@ func (tx *Tx) Delete(ref Ref, e *Entry) error {
 		return err
 	}
 	return errors.Join(tx.pruneTombstones(ref), tx.touch(ref, -1, 1), tx.index(at, e, false), tx.remove(at.key("i")), tx.remove(at.key("d")),
-		tx.set(tombstoneKey(ref, e.Name, e.ID), binary.AppendUvarint(nil, e.Created)))
+		tx.countUnsolicited(ref.Owner, e, nil), tx.set(tombstoneKey(ref, e.Name, e.ID), binary.AppendUvarint(nil, e.Created)))
+}
+
+func (tx *Tx) countUnsolicited(a store.AccountID, old, e *Entry) error {
+	return tx.apply(own(a, "h"), write{add: [2]int64{1: e.UnsolicitedBytes() - old.UnsolicitedBytes()}})
+}
+
+// UnsolicitedBound returns at least the sum of UnsolicitedBytes in an account. It is more if a node
+// of an older release has changed or deleted such objects.
+func (tx *Tx) UnsolicitedBound(a store.AccountID) (int64, error) {
+	counts, err := tx.counts(own(a, "h"))
+	return counts[1], err
+}
+
+// UnsolicitedBySender adds up UnsolicitedBytes for each Sender. It reads all entries of the account.
+func (tx *Tx) UnsolicitedBySender(a store.AccountID) (map[uint32]int64, error) {
+	sums := map[uint32]int64{}
+	return sums, tx.each(own(a, "i"), func(path string, m *storepb.Memo) (bool, error) {
+		e, err := decodeEntry(path, m)
+		if err == nil {
+			sums[e.Sender] += e.UnsolicitedBytes()
+		}
+		return true, err
+	})
 }
 
 // index adds an object to the lookups by id and by UID, or removes it.

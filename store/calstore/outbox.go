@@ -26,6 +26,10 @@ type Message struct {
 	Purpose  Purpose         `json:"purpose"`
 	// Applied says that the recipients' calendars have the change already, so the mail only tells them.
 	Applied bool `json:"applied,omitempty"`
+	// Local says that the recipients are colleagues whose calendars do not have the change.
+	Local bool `json:"local,omitempty"`
+	// Counted says that the rate limit has counted the recipients already.
+	Counted bool `json:"counted,omitempty"`
 	// Automatic says that no person wrote it, as with the answer of a room.
 	Automatic bool `json:"automatic,omitempty"`
 	// Conflicts has the starts of some instances for which a room was taken.

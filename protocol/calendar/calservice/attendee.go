@@ -124,31 +124,41 @@ func (tx *Tx) reply(who *Party, o *calendar.Object, items []*calendar.Component,
 	} else if to.Address == "" || to.Unknown {
 		return statusUnknown, nil
 	}
-	d := delivery{from: who, to: to, message: tx.replyMessage(who, o, items), isLocal: true, notifies: sendsMail}
-	applied, err := tx.deliverReply(d)
+	held, err := tx.copyOf(who, o.UID)
+	if err != nil {
+		return "", err
+	}
+	m := calstore.Message{Account: tx.submitterOfReply(who, held), From: who.Address, Purpose: calstore.Reply}
+	d := delivery{from: who, to: to, message: tx.replyMessage(who, o, items), isLocal: true,
+		overtakes: held.entry != nil && organizerOf(held.object).Param("SCHEDULE-STATUS") == statusPending}
+	isRoom, verdict, applied := who.Resource != nil, Passed, false
+	isDirect := tx.isLocal(to, who) && (isRoom || !tx.isSuspended(to) && !tx.isOnOldServer(to))
+	if isDirect && sendsMail {
+		if verdict = tx.screen(m, d.message, to.Address)[0]; verdict == Passed && !tx.charge() {
+			verdict = Withheld
+		}
+		d.notifies, m.Counted, m.Local = verdict == Passed, verdict == Passed, verdict != Passed
+	}
+	if isDirect && (isRoom || verdict == Passed) {
+		applied, err = tx.deliverReply(d)
+	}
 	if err != nil || !sendsMail {
 		return "", err
 	}
-	if status = statusSent; applied {
+	if status = verdict.status(); applied {
 		status = statusDelivered
 	}
-	submitter, err := tx.submitterOfReply(who, o.UID)
-	m := calstore.Message{Account: submitter, From: who.Address, Purpose: calstore.Reply}
-	return status, cmp.Or(err, tx.send(m, d.message, []string{to.Address}, applied))
+	return status, tx.send(m, d.message, []string{to.Address}, applied)
 }
 
-// deliverReply enters a reply into the organizer's copy, if that is here and takes it.
+// deliverReply enters a reply into a local organizer's copy, if that takes it.
 func (tx *Tx) deliverReply(d delivery) (applied bool, err error) {
-	isRoom := d.from.Resource != nil
-	if !tx.isLocal(d.to, d.from) || !isRoom && (tx.isSuspended(d.to) || tx.isOnOldServer(d.to)) {
-		return false, nil
-	}
 	err = tx.db.Atomically(func() (err error) {
 		applied, err = tx.applyReply(d)
 		return err
 	})
 	// A room must not give up times unless the organizer's copy shows that.
-	if IsRefusal(err) && (!isRoom || errors.Is(err, store.ErrDenied)) {
+	if IsRefusal(err) && (d.from.Resource == nil || errors.Is(err, store.ErrDenied)) {
 		return false, nil
 	}
 	return applied, err
@@ -156,13 +166,9 @@ func (tx *Tx) deliverReply(d delivery) (applied bool, err error) {
 
 // submitterOfReply returns the account that sends an attendee's reply. A room sends only the answers
 // to requests that it received. Otherwise a manager could send any text to anybody in its name.
-func (tx *Tx) submitterOfReply(who *Party, uid string) (store.AccountID, error) {
-	if who.Resource == nil {
-		return idOf(tx.Account), nil
+func (tx *Tx) submitterOfReply(who *Party, held stored) store.AccountID {
+	if who.Resource == nil || held.entry == nil || held.entry.Flags&calstore.Delivered == 0 {
+		return idOf(tx.Account)
 	}
-	held, err := tx.copyOf(who, uid)
-	if held.entry == nil || held.entry.Flags&calstore.Delivered == 0 {
-		return idOf(tx.Account), err
-	}
-	return idOf(who.Account), err
+	return idOf(who.Account)
 }

@@ -24,7 +24,7 @@ func (tx *Tx) applyCancel(d delivery) error {
 	if d.to.Resource != nil && isAllCancelled(old.Object) {
 		return tx.drop(held)
 	}
-	return cmp.Or(tx.update(d.to, held, old.Object, false), tx.fileInInbox(d))
+	return cmp.Or(tx.shrinkCancelled(held, old.Object), tx.update(d, held, old.Object, false), tx.fileInInbox(d))
 }
 
 // cancelNamed cancels what the items of a CANCEL name, and fails if that is nothing.

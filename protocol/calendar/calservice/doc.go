@@ -28,6 +28,10 @@
 // people get mail too, because not every mail client has a calendar. They get only mail if their
 // copies do not fit into the command.
 //
+// Nothing is written for a local person unless the Guard passes the message as mail and counts it
+// (guard.go). Otherwise only the mail is sent, and it changes the calendar if it is delivered (late.go).
+// What others store in an account has a bounded share of its quota (unsolicited.go).
+//
 // An organizer's copy shows a local room as accepted only for times that the room holds. So the server
 // schedules such a room even for SCHEDULE-AGENT=CLIENT and for silent changes, mail cannot change its
 // answer, and a manager can change only the answers in its copy (reconcile.go).

@@ -42,6 +42,10 @@ func errTooLarge() error {
 	return i18n.Errorf(store.ErrTooLarge, "calendar.too-large", "an event or task cannot exceed %d KiB", MaxObjectBytes>>10)
 }
 
+func errOverQuota(address string) error {
+	return i18n.Errorf(store.ErrOverQuota, "calendar.over-quota", "the account %s is over its quota", address)
+}
+
 func errBadName(name string) error {
 	return i18n.Errorf(store.ErrInvalid, "calendar.bad-name", "%.80q is not a valid name for a calendar or an event", name)
 }

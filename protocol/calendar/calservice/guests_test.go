@@ -51,8 +51,10 @@ func TestGuestHasATrashLimitOfTheirOwn(t *testing.T) {
 func TestGuestsAndOrganizersLeaveQuotaForTheOwner(t *testing.T) {
 	r := newGuestRig(t)
 	for i := range 25 {
-		r.put(chi, fmt.Sprint(i), meeting(fmt.Sprint(i), chi, day(0), an, padding))
+		_ = r.putAsGuest(fmt.Sprint(i)) // until it is refused
 	}
+	r.put(chi, "m", meeting("m", chi, day(0), an, padding))
+	r.fails(r.receive(an, "a@far.test", "REQUEST", meetingItem("n", "a@far.test", day(0), an, padding)), store.ErrOverQuota)
 	r.fails(r.putAsGuest("junk"), store.ErrOverQuota)
 	r.put(an, "own", event("own", padding))
 }
@@ -63,4 +65,31 @@ func TestGuestsLeaveObjectsForTheOwner(t *testing.T) {
 	r.Do(&storepb.Command{Op: &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{count}}}})
 	r.fails(r.putAsGuest("junk"), store.ErrOverQuota)
 	r.put(an, "own", event("own"))
+}
+
+func TestUnansweredMeetingsHaveABoundedShare(t *testing.T) {
+	r := newGuestRig(t) // each sender has space for one meeting with padding
+	invite := func(uid, from string) error {
+		return r.receive(an, from, "REQUEST", meetingItem(uid, from, day(0), an, padding))
+	}
+	r.must(invite("a", "a@far.test"))
+	r.fails(invite("a2", "a@far.test"), store.ErrOverQuota)
+	r.must(invite("b", "b@far.test"))
+	r.fails(invite("c", "c@far.test"), store.ErrOverQuota)
+	for _, uid := range []string{"cancelled", "kept"} { // colleagues still have space, and a cancellation frees it
+		r.put(chi, uid, meeting(uid, chi, day(0), an, padding))
+		r.equal("the copy", r.answers(an, uid, an), r.answers(chi, uid, an))
+		if uid == "cancelled" {
+			r.remove(chi, uid)
+		}
+	}
+	r.fails(invite("d", binh), store.ErrOverQuota)
+	r.edit(an, "a", answering(an, "ACCEPTED"))
+	r.must(invite("a2", "a@far.test"))
+}
+
+func TestMailOfADelegateCountsForTheOwner(t *testing.T) {
+	r := newGuestRig(t)
+	r.fails(r.receive(binh, chi, "REQUEST", meetingItem("m", an, day(0), binh)), store.ErrDenied)
+	r.must(r.receive(chi, binh, "REQUEST", meetingItem("m", an, day(0), chi)))
 }

@@ -21,6 +21,7 @@ const (
 
 // The values of SCHEDULE-STATUS (RFC 6638 §3.2.9).
 const (
+	statusPending   = "1.0"
 	statusSent      = "1.1"
 	statusDelivered = "1.2"
 	statusAnswered  = "2.0"

@@ -20,7 +20,11 @@ type notice struct {
 	isChanged bool // their copies must be updated
 	isNotable bool // they must be told
 
-	local, remote []string // who gets mail
+	colleagues []*Party // whose copies are written if the Guard passes the message
+
+	// Who gets mail: colleagues who have the change, those whose calendars could not take it, those
+	// for whom the Guard did not pass it, and everybody else.
+	local, unwritten, withheld, remote []string
 }
 
 func (h *Home) isInvited(item *calendar.Component, who *Party) bool {

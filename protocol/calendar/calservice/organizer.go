@@ -50,6 +50,11 @@ func (tx *Tx) organize(owner *Party, old, o *calendar.Object, opts Options) (err
 			return err
 		}
 	}
+	for _, n := range g.order {
+		if err := g.informColleagues(n); err != nil {
+			return err
+		}
+	}
 	g.noteStatuses()
 	return cmp.Or(g.sendMail(), g.noteCancellation())
 }
@@ -57,17 +62,13 @@ func (tx *Tx) organize(owner *Party, old, o *calendar.Object, opts Options) (err
 // noteCancellation remembers the highest SEQUENCE that the deletion of a meeting has sent. Some
 // clients move a meeting to another calendar by deleting it and creating it again.
 func (g *organizing) noteCancellation() error {
-	if g.now != nil || !slices.ContainsFunc(g.order, func(n *notice) bool { return len(n.local)+len(n.remote) > 0 }) {
+	if g.now != nil || !slices.ContainsFunc(g.order, func(n *notice) bool { return len(n.local)+len(n.unwritten)+len(n.withheld)+len(n.remote) > 0 }) {
 		return nil
 	}
-	highest := 0
-	for _, item := range g.old.Items() {
-		highest = max(highest, sequenceOf(item))
-	}
-	return g.db.NoteCancellation(idOf(g.owner.Account), g.old.UID, highest+1)
+	return g.db.NoteCancellation(idOf(g.owner.Account), g.old.UID, highestSequence(g.old.Object)+1)
 }
 
-// inform brings one attendee up to date.
+// inform brings one attendee up to date, or leaves that to informColleagues.
 func (g *organizing) inform(who *Party) error {
 	if who.Address == "" || who.Unknown {
 		g.statuses[who] = statusUnknown
@@ -82,8 +83,8 @@ func (g *organizing) inform(who *Party) error {
 	case !n.isChanged && !notable:
 	case g.isLocalRoom(g.owner, who):
 		return g.informRoom(who, n, notable)
-	case g.isLocal(g.owner, who) && g.fitsMoreCopies():
-		return g.informColleague(who, n, notable)
+	case g.isLocal(g.owner, who):
+		n.colleagues = append(n.colleagues, who)
 	case g.getsMail(who, n):
 		g.statuses[who], n.remote = statusSent, append(n.remote, who.Address)
 	}
@@ -94,19 +95,70 @@ func (g *organizing) getsMail(who *Party, n *notice) bool {
 	return !g.opts.Silent && (g.forced[who] || n.isNotable && !g.isOver)
 }
 
+// verdictsOn screens what a notice would write into the accounts of some attendees.
+func (g *organizing) verdictsOn(n *notice, attendees ...*Party) []Verdict {
+	var to []string
+	for _, who := range attendees {
+		to = append(to, who.Address)
+	}
+	return g.screen(calstore.Message{From: g.owner.Address, Purpose: n.purpose}, n.message, to...)
+}
+
+func (g *organizing) informColleagues(n *notice) error {
+	if len(n.colleagues) == 0 {
+		return nil
+	}
+	for i, verdict := range g.verdictsOn(n, n.colleagues...) {
+		who := n.colleagues[i]
+		switch {
+		case verdict != Passed || !g.fitsMoreCopies():
+			g.leaveToMail(who, n, verdict)
+		case !g.charge():
+			g.leaveToMail(who, n, Withheld)
+		default:
+			if err := g.informColleague(who, n, n.isNotable || g.forced[who]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// leaveToMail writes nothing for a colleague. Their calendar changes if the mail is delivered.
+func (g *organizing) leaveToMail(who *Party, n *notice, verdict Verdict) {
+	if g.getsMail(who, n) {
+		g.statuses[who], n.withheld = verdict.status(), append(n.withheld, who.Address)
+	} else if verdict == Refused {
+		g.statuses[who] = statusRejected
+	} else if n.isNotable {
+		g.statuses[who] = statusFailed
+	}
+}
+
 func (g *organizing) informColleague(who *Party, n *notice, notable bool) error {
 	getsMail := g.getsMail(who, n)
-	err := g.withinQuota(who.Account, func() error { return g.deliver(who, n, notable) })
+	err := g.withinQuota(who.Account, func() error { return g.deliver(delivery{to: who}, n, notable) })
 	if getsMail && err == nil {
 		n.local = append(n.local, who.Address)
 	} else if getsMail && !errors.Is(err, store.ErrDenied) { // the mail must not claim that the calendar has the change
-		n.remote = append(n.remote, who.Address)
+		n.unwritten = append(n.unwritten, who.Address)
 	}
 	return g.noteDelivery(who, notable, err)
 }
 
+// informRoom cannot leave anything to mail, because a booking follows its meeting in the same command.
 func (g *organizing) informRoom(room *Party, n *notice, notable bool) error {
-	refusal := g.withinQuota(room.Account, func() error { return g.deliver(room, n, notable) })
+	d := delivery{to: room}
+	if n.purpose != calstore.Cancellation { // that only deletes
+		verdict := g.verdictsOn(n, room)[0]
+		d.noNewTimes = !g.isAdmin && (verdict != Passed && verdict != Unscanned || !g.charge())
+		d.timesOnly = d.noNewTimes || verdict != Passed
+	}
+	refusal := g.withinQuota(room.Account, func() error { return g.deliver(d, n, notable) })
+	if refusal == nil && d.noNewTimes {
+		g.statuses[room] = statusRejected
+		return nil
+	}
 	if err := g.noteDelivery(room, notable, refusal); err != nil || refusal == nil {
 		return err
 	}
@@ -128,8 +180,9 @@ func (g *organizing) noteDelivery(who *Party, notable bool, err error) error {
 	return nil
 }
 
-func (g *organizing) deliver(who *Party, n *notice, notable bool) error {
-	d := delivery{from: g.owner, to: who, message: n.message, isLocal: true, addsNew: true, notifies: notable && !g.opts.Silent}
+func (g *organizing) deliver(d delivery, n *notice, notable bool) error {
+	who := d.to
+	d.from, d.message, d.isLocal, d.addsNew, d.notifies = g.owner, n.message, true, true, notable && !g.opts.Silent
 	if n.purpose == calstore.Cancellation {
 		return g.applyCancel(d)
 	}
@@ -183,7 +236,10 @@ func (g *organizing) sendMail() error {
 		if n.dropped != nil {
 			m.Purpose, text = calstore.Cancellation, n.dropped
 		}
-		if err := cmp.Or(g.send(m, text, n.remote, false), g.send(m, text, n.local, true)); err != nil {
+		local, unwritten, withheld := m, m, m
+		local.Counted, unwritten.Counted, unwritten.Local, withheld.Local = true, true, true, true
+		if err := cmp.Or(g.send(m, text, n.remote, false), g.send(local, text, n.local, true),
+			g.send(unwritten, text, n.unwritten, false), g.send(withheld, text, n.withheld, false)); err != nil {
 			return err
 		}
 	}

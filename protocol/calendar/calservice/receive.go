@@ -40,7 +40,8 @@ func (tx *Tx) Receive(in Incoming) (uid string, err error) {
 	if message.RemoveDuplicates(); organizerOf(message) == nil || message.Type == calendar.Journal {
 		return message.UID, i18n.Errorf(calendar.ErrObject, "calendar.no-organizer", "the message has no organizer")
 	}
-	d := delivery{from: tx.Organizer(message), to: tx.party(tx.Account.Address), message: message, addsNew: in.AddNew || in.Confirmed, notifies: !in.Confirmed}
+	d := delivery{from: tx.Organizer(message), to: tx.party(tx.Account.Address), message: message, addsNew: in.AddNew || in.Confirmed, notifies: !in.Confirmed,
+		isConfirmed: in.Confirmed}
 	return message.UID, explain(tx.withinQuota(tx.Account, func() error {
 		switch method := message.Root.Keyword("METHOD"); method {
 		case "REQUEST", "CANCEL":
@@ -72,7 +73,11 @@ func (tx *Tx) receiveFromOrganizer(d delivery, in Incoming, method string) error
 	isForeign := func(item *calendar.Component) bool {
 		return item.Prop("ORGANIZER") != nil && tx.partyOf(item.Prop("ORGANIZER")) != d.from
 	}
-	if d.from == d.to || d.from.Address == "" || slices.ContainsFunc(d.message.Items(), isForeign) || !in.Confirmed && tx.party(in.Sender) != d.from {
+	isEntitled, err := tx.speaksFor(tx.party(in.Sender), d.from, d.message.UID)
+	if err != nil {
+		return err
+	}
+	if d.from == d.to || d.from.Address == "" || slices.ContainsFunc(d.message.Items(), isForeign) || !in.Confirmed && !isEntitled {
 		return errWrongSender(in.Sender)
 	}
 	stripPersonal(d.message, organizerOf(d.message))
@@ -81,7 +86,16 @@ func (tx *Tx) receiveFromOrganizer(d delivery, in Incoming, method string) error
 		return err
 	case current != nil:
 		return tx.receiveManaged(d, current, method)
-	case method == "CANCEL":
+	case method == "REQUEST":
+		if isRevoked, err := tx.isRevoked(d); isRevoked || err != nil {
+			return cmp.Or(err, errOutdated())
+		}
+	}
+	return tx.applyFromOrganizer(d)
+}
+
+func (tx *Tx) applyFromOrganizer(d delivery) error {
+	if d.message.Root.Keyword("METHOD") == "CANCEL" {
 		return tx.applyCancel(d)
 	}
 	_, err := tx.applyRequest(d)
@@ -100,14 +114,15 @@ func (tx *Tx) receiveManaged(d delivery, current *calendar.Object, method string
 			return isCancelled(item) || answerOf(tx.Attendee(item, d.to)) == needsAction
 		}), nil, true)
 	}
-	d.isLocal, d.addsNew = true, d.addsNew && method == "REQUEST"
-	if isOff {
-		d.message = tx.asMessage(current, "CANCEL")
-		return tx.applyCancel(d)
+	if !tx.isSameMessage(current, d.message) && !tx.mayCopy(current, d.to) { // only the mail has passed the filters
+		return tx.applyFromOrganizer(d)
 	}
-	d.message = tx.asMessage(current, "REQUEST")
-	_, err := tx.applyRequest(d)
-	return err
+	d.isLocal, d.addsNew = true, d.addsNew && method == "REQUEST"
+	if !isOff {
+		method = "REQUEST"
+	}
+	d.message = tx.asMessage(current, method)
+	return cmp.Or(tx.applyFromOrganizer(d), tx.settleStatus(d.from, current.UID, statusDelivered, d.to))
 }
 
 // managedView returns an attendee's part of the organizer's own copy of a meeting. It returns nil
@@ -195,7 +210,10 @@ func (tx *Tx) receiveReply(d delivery, in Incoming) error {
 	if d.from != d.to || len(attendees) == 0 {
 		return errWrongSender(in.Sender)
 	}
-	if d.from = tx.party(in.Sender); in.Confirmed {
+	d.from = tx.party(in.Sender)
+	if isDelegate, err := tx.speaksFor(d.from, attendees[0], d.message.UID); err != nil {
+		return err
+	} else if in.Confirmed || isDelegate && !slices.Contains(attendees, d.from) {
 		d.from = attendees[0]
 	}
 	if !slices.Contains(attendees, d.from) || d.from.Address == "" {
@@ -208,7 +226,7 @@ func (tx *Tx) receiveReply(d delivery, in Incoming) error {
 	if !found {
 		return cmp.Or(err, errNoObject())
 	}
-	return err
+	return cmp.Or(err, tx.settleStatus(d.from, d.message.UID, statusDelivered, d.to))
 }
 
 // Find returns the user's own copy of the meeting or event with a UID, or store.ErrNotFound.

@@ -24,15 +24,16 @@ func (tx *Tx) newAttendeeEdit(who *Party, before, o *calendar.Object, opts Optio
 	if err != nil {
 		return nil, err
 	}
+	isWithheld := before == nil && view != nil && !tx.mayCopy(view, who)
 	if view != nil && who.Resource != nil {
-		view = tx.asBooking(who, view)
+		view = tx.asBooking(who, view, isWithheld)
 	}
 	var viewErr, oldErr error
 	e.view, viewErr = indexed(view)
 	e.old, oldErr = indexed(before)
 	e.now, err = indexed(o)
 	// A delegate must not learn the content of a meeting from its UID.
-	if before == nil && (who.Resource != nil || !opts.Silent && who == tx.party(tx.Account.Address)) {
+	if before == nil && (who.Resource != nil || !isWithheld && !opts.Silent && who == tx.party(tx.Account.Address)) {
 		e.old = e.view
 	}
 	return e, cmp.Or(viewErr, oldErr, err)

@@ -12,6 +12,9 @@ import (
 // for all answers to a meeting grows with the cube of their number.
 const maxSharedAnswers = 30
 
+// maxAnswerBytes bounds a PARTSTAT, which is copied to the calendars of other people.
+const maxAnswerBytes = 64
+
 // applyReply enters a REPLY into the organizer's copy (RFC 6638 §4.2), and reports whether there is one.
 func (tx *Tx) applyReply(d delivery) (found bool, err error) {
 	held, err := tx.copyOf(d.to, d.message.UID)
@@ -31,7 +34,7 @@ func (tx *Tx) applyReply(d delivery) (found bool, err error) {
 	}
 	// KeepAnswers cannot save an answer in an override that the organizer's client has not read.
 	isMinor := m.addedBytes == 0
-	return true, cmp.Or(tx.update(d.to, held, m.Object, isMinor), tx.fileInInbox(d), tx.shareAnswers(d, m))
+	return true, cmp.Or(tx.update(d, held, m.Object, isMinor), tx.fileInInbox(d), tx.shareAnswers(d, m))
 }
 
 // enterAnswers fails unless at least one answer counts.
@@ -65,7 +68,7 @@ func (h *Home) invitedAnswers(who *Party, m, answers *meeting) (items []*calenda
 		if _, known := invited[was]; !known {
 			invited[was] = h.mayAnswer(who, was)
 		}
-		if invited[was] && h.Attendee(item, who) != nil {
+		if p := h.Attendee(item, who); invited[was] && p != nil && len(answerOf(p)) <= maxAnswerBytes {
 			items = append(items, item)
 		}
 	}
@@ -124,7 +127,7 @@ func (tx *Tx) enterAnswer(d delivery, target, answer *calendar.Component) {
 	}
 	copyAnswer(p, tx.Attendee(answer, d.from))
 	p.SetParam("RSVP").SetParam("SCHEDULE-STATUS", statusAnswered)
-	if stamp := answer.Time("DTSTAMP"); !d.isLocal && !stamp.IsZero() {
+	if stamp := answer.Time("DTSTAMP"); !stamp.IsZero() && (!d.isLocal || d.overtakes) {
 		// A clock that is ahead must not block the attendee's later answers.
 		p.SetParam(answerStampParam, calendar.InUTC(earlier(stamp.Wall, tx.now)).String())
 	}
@@ -142,7 +145,7 @@ func (tx *Tx) shareAnswers(d delivery, m *meeting) error {
 			for _, item := range theirs.Items() {
 				tx.copyAnswers(item, m.governing(item), who)
 			}
-			err = tx.update(who, held, theirs.Object, true)
+			err = tx.update(delivery{from: d.from, to: who}, held, theirs.Object, true)
 		}
 		if err != nil && !IsRefusal(err) {
 			return err

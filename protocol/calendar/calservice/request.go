@@ -3,6 +3,7 @@ package calservice
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -21,6 +22,11 @@ type delivery struct {
 	isLocal  bool
 	addsNew  bool // a meeting that the recipient does not have is added
 	notifies bool // it is filed in the recipient's scheduling inbox
+
+	overtakes   bool // an earlier reply may still arrive by mail
+	isConfirmed bool // the recipient has asked for it
+	// For a room, if the Guard has not passed the message: it stores only the times, and accepts no new ones.
+	timesOnly, noNewTimes bool
 }
 
 // copyOf returns a local party's copy of a meeting. Without one, it returns a place for a new one.
@@ -84,7 +90,7 @@ func (tx *Tx) applyRequest(d delivery) (answer *meeting, err error) {
 	if old == nil && tx.isDeclined(o, d.to) { // the attendee has deleted it
 		return nil, nil
 	}
-	return nil, cmp.Or(tx.update(d.to, held, o, !d.notifies), tx.fileInInbox(d))
+	return nil, cmp.Or(tx.update(d, held, o, !d.notifies), tx.fileInInbox(d))
 }
 
 // keepAnswer gives an item of a new version the attendee's answer, unless the question has changed.
@@ -148,8 +154,8 @@ func (h *Home) isDeclined(o *calendar.Object, who *Party) bool {
 	})
 }
 
-// update stores a participant's copy, unless it is unchanged. A minor change keeps the schedule tag.
-func (tx *Tx) update(who *Party, held stored, o *calendar.Object, isMinor bool) error {
+// update stores the recipient's copy, unless it is unchanged. A minor change keeps the schedule tag.
+func (tx *Tx) update(d delivery, held stored, o *calendar.Object, isMinor bool) error {
 	text, kept := o.Encode(), Entry{Flags: calstore.Delivered}
 	if held.entry != nil {
 		if before, err := tx.db.Data(held.Location); err != nil || bytes.Equal(before, text) {
@@ -159,14 +165,19 @@ func (tx *Tx) update(who *Party, held stored, o *calendar.Object, isMinor bool) 
 			kept.Scheduled = held.entry.Scheduled
 		}
 	}
-	_, err := tx.write(who, held, held.Location, o, text, kept)
-	return err
+	kept.Sender = d.senderAfter(held.entry, len(text))
+	return tx.withinShare(d, kept.Sender, 100, func() error {
+		_, err := tx.write(d.to, held, held.Location, o, text, kept)
+		return err
+	})
 }
 
 // The scheduling inbox keeps only the newest messages, because most clients never empty it.
 const (
 	maxInboxMessages = 100
 	maxInboxedBytes  = 32 << 10
+	// inboxSharePercent leaves the rest of the share to the meetings themselves.
+	inboxSharePercent = 50
 )
 
 // fileInInbox puts a message into its recipient's scheduling inbox (RFC 6638 §4.3).
@@ -175,9 +186,13 @@ func (tx *Tx) fileInInbox(d delivery) error {
 		return nil
 	}
 	inbox, text := calstore.Ref{Owner: idOf(d.to.Account), ID: calstore.InboxID}, d.message.Encode()
-	e := Entry{ID: calstore.NewID(), UID: d.message.UID, Type: d.message.Type}
+	e := Entry{ID: calstore.NewID(), UID: d.message.UID, Type: d.message.Type, Sender: senderOf(d.from)}
 	e.Name = strings.ToLower(e.ID) + ".ics"
-	return cmp.Or(tx.trimInbox(inbox), tx.db.Put(inbox, e, text))
+	err := tx.withinShare(d, e.Sender, inboxSharePercent, func() error { return cmp.Or(tx.trimInbox(inbox), tx.db.Put(inbox, e, text)) })
+	if errors.Is(err, store.ErrOverQuota) {
+		return nil
+	}
+	return err
 }
 
 func (tx *Tx) trimInbox(inbox calstore.Ref) error {

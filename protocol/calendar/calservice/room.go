@@ -28,7 +28,7 @@ func (tx *Tx) book(d delivery, held stored, old, now *meeting) error {
 	for _, item := range slices.DeleteFunc(now.Items(), isCancelled) {
 		p, answer := tx.Attendee(item, room), declined
 		if err == nil && mayBook && isBookable(now, item) && len(conflicts[item]) == 0 {
-			answer = tx.answerForFreeTime(room, item, now, old)
+			answer = tx.answerForFreeTime(d, item, now, old)
 		}
 		// By mail, each new version of an item gets an answer, because the organizer may have reset it.
 		was := old.governing(item)
@@ -39,7 +39,7 @@ func (tx *Tx) book(d delivery, held stored, old, now *meeting) error {
 			p.SetParam("PARTSTAT", answer)
 		}
 	}
-	return cmp.Or(tx.storeBooking(room, held, now.Object), tx.announceBooking(d, now.Object, answered, conflicts))
+	return cmp.Or(tx.storeBooking(d, held, now.Object), tx.announceBooking(d, now.Object, answered, conflicts))
 }
 
 // isBookable reports whether a room's copy says which times an item stands for. The instances of a
@@ -49,16 +49,17 @@ func isBookable(m *meeting, item *calendar.Component) bool {
 }
 
 // answerForFreeTime returns a room's answer for an item that conflicts with nothing.
-func (tx *Tx) answerForFreeTime(room *Party, item *calendar.Component, now, old *meeting) string {
-	isSuspended := tx.isSuspended(room)
+func (tx *Tx) answerForFreeTime(d delivery, item *calendar.Component, now, old *meeting) string {
+	room := d.to
+	isClosed := d.noNewTimes || tx.isSuspended(room)
 	switch {
-	case !isSuspended && !room.Resource.NeedsApproval:
+	case !isClosed && !room.Resource.NeedsApproval:
 		return accepted
 	case answerOf(tx.Attendee(item, room)) == declined:
 		return declined
 	case tx.wasApproved(room, item, now, old):
 		return accepted
-	case isSuspended:
+	case isClosed:
 		return declined
 	}
 	return needsAction
@@ -72,10 +73,10 @@ func (tx *Tx) wasApproved(room *Party, item *calendar.Component, now, old *meeti
 // bookingProps are what a room keeps of a private meeting.
 var bookingProps = append([]string{"ORGANIZER"}, unmasked...)
 
-func (tx *Tx) storeBooking(room *Party, held stored, o *calendar.Object) error {
+func (tx *Tx) storeBooking(d delivery, held stored, o *calendar.Object) error {
 	switch {
-	case !tx.isDeclined(o, room):
-		return tx.update(room, held, tx.asBooking(room, o), false)
+	case !tx.isDeclined(o, d.to):
+		return tx.update(d, held, tx.asBooking(d.to, o, d.timesOnly), false)
 	case held.entry != nil:
 		return tx.drop(held)
 	}
@@ -83,8 +84,11 @@ func (tx *Tx) storeBooking(room *Party, held stored, o *calendar.Object) error {
 }
 
 // asBooking returns what a room's calendar has of a meeting. A booking always counts as busy.
-func (tx *Tx) asBooking(room *Party, o *calendar.Object) *calendar.Object {
-	booking, hides := o.Clone(), slices.ContainsFunc(o.Items(), isPrivate)
+func (tx *Tx) asBooking(room *Party, o *calendar.Object, timesOnly bool) *calendar.Object {
+	booking, hides := o.Clone(), timesOnly || slices.ContainsFunc(o.Items(), isPrivate)
+	if timesOnly {
+		booking.Root.RemoveComponents(func(c *calendar.Component) bool { return c.Name != o.Type && c.Name != "VTIMEZONE" })
+	}
 	for _, item := range booking.Items() {
 		item.Remove("TRANSP")
 		if own := tx.Attendee(item, room); hides {
@@ -106,7 +110,7 @@ func (tx *Tx) announceBooking(d delivery, o *calendar.Object, answered []*calend
 	}
 	if slices.ContainsFunc(o.Items(), says(needsAction)) && (d.notifies || !d.isLocal) {
 		m := calstore.Message{Account: idOf(room.Account), From: room.Address, Purpose: calstore.Approval, Automatic: true}
-		if err := tx.send(m, tx.approvalRequest(room, o), tx.managersOf(room), true); err != nil {
+		if err := tx.send(m, tx.approvalRequest(room, tx.asBooking(room, o, d.timesOnly)), tx.managersOf(room), true); err != nil {
 			return err
 		}
 	}
@@ -122,8 +126,7 @@ func (tx *Tx) announceBooking(d delivery, o *calendar.Object, answered []*calend
 
 // approvalRequest returns what the mail to a room's managers is written from. It keeps the
 // recurrence, which a reply lacks, because a manager approves the whole series.
-func (tx *Tx) approvalRequest(room *Party, o *calendar.Object) *calendar.Object {
-	booking := tx.asBooking(room, o)
+func (tx *Tx) approvalRequest(room *Party, booking *calendar.Object) *calendar.Object {
 	request := tx.replyMessage(room, booking, booking.Items())
 	if master := request.Master(); master != nil {
 		master.Props = slices.Concat(master.Props, booking.Master().All("RRULE"), booking.Master().All("RDATE"))

@@ -52,7 +52,7 @@ type UIDConflict struct{ Existing calstore.Location }
 
 func (e *UIDConflict) Error() string { return "the UID conflicts with that of " + e.Existing.Name }
 
-// Config has what a Service needs. All fields are required.
+// Config has what a Service needs. All fields but Guard are required.
 type Config struct {
 	Store record.Store
 	// SeesSite reports whether an account sees the directory of all domains, and not only its own.
@@ -62,6 +62,8 @@ type Config struct {
 	// Language returns the language of the name of the default calendar.
 	Language func() string
 	Now      func() time.Time
+	// Guard decides what scheduling may write into other accounts. If it is nil, everything passes.
+	Guard Guard
 }
 
 // Service reads and changes calendars. It is safe for concurrent use.
@@ -109,15 +111,20 @@ type Tx struct {
 
 	mailOnly    bool // the copies of other people are not written
 	loadedBytes int  // of the attendees' copies that were read
+
+	screening   *screening
+	screenedFor time.Duration
+	charged     int // recipients of this attempt
 }
 
 // Update calls f, and commits its changes as one command unless it fails. If a concurrent change
 // interferes, f runs again, so it must have no other effects.
 func (s *Service) Update(ctx context.Context, u User, f func(*Tx) error) error {
+	screening := s.newScreening(ctx)
 	err := record.Retry(ctx, func() error {
-		err := s.attempt(ctx, u, &Tx{}, f)
+		err := s.attempt(ctx, u, &Tx{screening: screening}, f)
 		if errors.Is(err, errCommandTooLarge) {
-			return s.attempt(ctx, u, &Tx{mailOnly: true}, f)
+			return s.attempt(ctx, u, &Tx{screening: screening, mailOnly: true}, f)
 		}
 		return err
 	})
@@ -171,7 +178,7 @@ func (tx *Tx) Atomically(f func() error) error { return tx.db.Atomically(f) }
 // also so when a part of the budget is spent, because a room declines what it cannot compare.
 func (tx *Tx) IsFull() bool {
 	probe := *tx.budget
-	return tx.db.IsFull() || !probe.Spend(requestSteps*3/4)
+	return tx.db.IsFull() || tx.screenedFor >= maxScreenTime/2 || !probe.Spend(requestSteps*3/4)
 }
 
 // fitsMoreCopies reports whether another attendee's copy is written by this transaction. If not, the

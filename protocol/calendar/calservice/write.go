@@ -12,7 +12,7 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// write stores an object at a location, in the place of old. Its entry gets the Scheduled of kept,
+// write stores an object at a location, in the place of old. Its entry gets the Scheduled and Sender of kept,
 // and the flag Delivered if kept or old has it and the owner is an attendee.
 func (tx *Tx) write(owner *Party, old stored, at calstore.Location, o *calendar.Object, text []byte, kept Entry) (Entry, error) {
 	span, err := o.Validate()
@@ -32,6 +32,9 @@ func (tx *Tx) write(owner *Party, old stored, at calstore.Location, o *calendar.
 		}
 	}
 	e.Flags = tx.flagsOf(owner, o, kept.Flags&calstore.Delivered)
+	if e.Sender = kept.Sender; old.entry != nil && e.Flags&calstore.Unaccepted != 0 { // clients add alarms without asking the user
+		e.Sender = cmp.Or(e.Sender, old.entry.Sender)
+	}
 	return e, cmp.Or(err, tx.db.Put(at.Calendar, e, text))
 }
 
@@ -101,7 +104,7 @@ func (tx *Tx) withinQuota(a *storepb.Account, f func() error) error {
 		}
 		excess, err := tx.db.Excess(a, percent)
 		if excess > tolerated {
-			return i18n.Errorf(store.ErrOverQuota, "calendar.over-quota", "the account %s is over its quota", a.Address)
+			return errOverQuota(a.Address)
 		}
 		return err
 	})

@@ -34,6 +34,7 @@ type CheckedMessage struct {
 	Account    store.AccountID
 	Login      string // the account's address
 	Submitted  bool   // by a user who logged in, or a client of a trusted network; else it comes from a stranger
+	Trial      bool   // it is not being sent, so it must not be counted or learned from (Server.Screen)
 	// Open reads the message as it will be stored, without Return-Path, the verdict's fields and our Received: its line ends are CRLF. It can be called again, also at
 	// once; each reader is closed before Check returns. Nil where content is not needed.
 	Open func() (io.ReadCloser, error)
@@ -143,7 +144,7 @@ func (s *intake) judge(m *incoming) (end func(), err error) {
 	}
 	if err != nil {
 		s.log.Warn("failed to filter message during SMTP, queued it for filtering", "msg", m.t.queueID, "err", err)
-		s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), "late").Inc()
+		s.countVerdict("late")
 		m.later, m.checks = true, i18n.Stored("verdict.timeout", "filtering did not finish during SMTP")
 		return end, nil
 	}
@@ -154,16 +155,22 @@ func (s *intake) judge(m *incoming) (end func(), err error) {
 }
 
 func (s *intake) checked(m *incoming) *CheckedMessage {
-	c := &CheckedMessage{QueueID: m.t.queueID, Client: s.remote, Helo: s.helo, TLS: s.tls, From: m.t.from, Account: s.who.Account, Login: s.who.Address, Submitted: s.mayRelay()}
+	c := &CheckedMessage{QueueID: m.t.queueID, Client: s.remote, Helo: s.helo, TLS: s.tls, From: m.t.from, Account: s.who.Account, Login: s.who.Address, Submitted: s.mayRelay(), Trial: s.isTrial}
 	for _, r := range m.t.recipients {
 		c.Recipients = append(c.Recipients, r.address)
 	}
 	return c
 }
 
+func (s *intake) countVerdict(word string) {
+	if !s.isTrial {
+		s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), word).Inc()
+	}
+}
+
 // obey does what the verdict says; an error is the refusal.
 func (s *intake) obey(m *incoming, v Verdict) error {
-	s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), v.Action.word()).Inc()
+	s.countVerdict(v.Action.word())
 	m.checks, m.junkFor = v.said(), v.JunkFor
 	m.t.checks = m.checks
 	if m.checks != "" {

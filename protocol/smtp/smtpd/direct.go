@@ -28,6 +28,8 @@ type Request struct {
 	Content io.Reader
 	// RateAccount, if set, replaces User for Config.AccountRate.
 	RateAccount store.AccountID
+	// Counted says that Server.Charge has counted the recipients.
+	Counted bool
 	// Hold is for how long the message waits for all of its recipients, and can be recalled (RFC 4865).
 	Hold time.Duration
 	// Record is asked right before the message is proposed. Its memos are written in the same command, and they alone keep a repeated request from
@@ -75,16 +77,21 @@ func Reply(err error) *gosmtp.SMTPError { return replyTo(err) }
 // Counts are the limits that hold now.
 func (s *Server) Counts() Counts { return s.cfg.counts() }
 
-// Submit takes a message through the steps of an SMTP submission, for all of its recipients or for none. Nil: it is durable.
-func (s *Server) Submit(ctx context.Context, r *Request) (refusal *Refusal) {
+func (s *Server) newIntake(ctx context.Context, r *Request) (*intake, *transaction) {
 	t := newTransaction(smtp.NewQueueID(s.cfg.Now()), &r.Options)
 	t.direct, t.utf8 = r, true // whether it needs SMTPUTF8 is found out from the message
 	log := s.cfg.Logger.With("pkg", "smtpd", "mode", s.cfg.Mode.String())
 	in := &intake{srv: s, peer: &peer{base: ctx, log: log, remote: r.Remote, tls: r.TLS, counts: s.cfg.counts()},
-		helo: literal(r.Remote), who: r.User, rateAccount: r.RateAccount, authed: true}
+		helo: literal(r.Remote), who: r.User, rateAccount: r.RateAccount, isCounted: r.Counted, authed: true}
 	if u := r.Local; u != nil {
 		in.helo, in.authed, in.trusted = u.Name, false, u.Trusted
 	}
+	return in, t
+}
+
+// Submit takes a message through the steps of an SMTP submission, for all of its recipients or for none. Nil: it is durable.
+func (s *Server) Submit(ctx context.Context, r *Request) (refusal *Refusal) {
+	in, t := s.newIntake(ctx, r)
 	defer func() { in.reportRefusal(r, refusal) }()
 	if err := in.sender(t, r.From); err != nil {
 		return &Refusal{Sender: err}

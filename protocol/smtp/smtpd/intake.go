@@ -26,6 +26,8 @@ type intake struct {
 	mail *transaction // nil: none under way
 
 	rateAccount store.AccountID // see Request.RateAccount
+	isCounted   bool            // see Request.Counted
+	isTrial     bool            // see Server.Screen
 }
 
 // peer is what is known of a client by the way it came.
@@ -117,7 +119,7 @@ func (s *intake) account() string {
 func (s *intake) charge(t *transaction) error {
 	cfg := &s.srv.cfg
 	switch {
-	case t.isProbe():
+	case t.isProbe(), s.isCounted:
 	case (s.authed || s.isLocal()) && cfg.AccountRate != nil && !cfg.AccountRate.Take(s.account(), len(t.recipients)):
 		return errRate
 	case s.stranger() && cfg.AddressRate != nil && !cfg.AddressRate.Take(s.client(), 1):

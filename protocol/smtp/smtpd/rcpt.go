@@ -44,7 +44,7 @@ func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpti
 	if len(t.recipients)+t.traps >= s.counts.Recipients {
 		return errNoMore
 	}
-	if rate := s.srv.cfg.AccountRate; rate != nil && (s.authed || s.isLocal()) && !rate.Room(s.account(), len(t.recipients)+1) {
+	if rate := s.srv.cfg.AccountRate; rate != nil && !s.isCounted && (s.authed || s.isLocal()) && !rate.Room(s.account(), len(t.recipients)+1) {
 		return errRate
 	}
 	if err := s.ready(); err != nil {
@@ -80,7 +80,7 @@ func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpti
 	case t.boxes+r.count() > state.MaxTargets || t.carried+carried > maxCarriedBytes:
 		return errNoMore
 	}
-	if err := s.room(boxes, t.size); err != nil {
+	if err := s.room(boxes, t.size); err != nil && !s.isTrial {
 		return err
 	}
 	t.boxes += r.count()

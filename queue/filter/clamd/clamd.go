@@ -57,6 +57,30 @@ func (s *Scanner) Check(ctx context.Context, m *filter.Message) (filter.Verdict,
 	if m.Open == nil {
 		return filter.Verdict{}, filter.ErrNoContent
 	}
+	v, err := s.checkMessage(ctx, m)
+	if err != nil || v.Action != filter.Accept {
+		return v, err
+	}
+	// clamd does not decode the files inside a calendar.
+	var found string
+	cut, err := m.CalendarFiles(ctx, func(file io.Reader) (more bool, err error) {
+		found, err = s.scan(ctx, file)
+		return !virus(found), err
+	})
+	switch {
+	case virus(found):
+		return s.verdict(found, false), err
+	case cut || errors.Is(err, errTooLong):
+		return tooComplex(), nil
+	}
+	return v, err
+}
+
+func tooComplex() filter.Verdict {
+	return filter.Verdict{Action: filter.Quarantine, Notes: []string{"clamd: " + errTooComplex.Error()}}
+}
+
+func (s *Scanner) checkMessage(ctx context.Context, m *filter.Message) (filter.Verdict, error) {
 	found, err := s.scanAll(ctx, m)
 	if !errors.Is(err, errTooLong) {
 		return s.verdict(found, false), err
@@ -67,7 +91,7 @@ func (s *Scanner) Check(ctx context.Context, m *filter.Message) (filter.Verdict,
 	}
 	found, cut, err := s.scanParts(ctx, m)
 	if errors.Is(err, errTooComplex) {
-		return filter.Verdict{Action: filter.Quarantine, Notes: []string{"clamd: " + err.Error()}}, nil
+		return tooComplex(), nil
 	}
 	return s.verdict(found, cut), err
 }

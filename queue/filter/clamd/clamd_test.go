@@ -175,3 +175,12 @@ func TestNoAnswerIsAnError(t *testing.T) {
 		}
 	})
 }
+
+func TestFileInsideACalendarIsScannedDecoded(t *testing.T) {
+	_, address := start(t, 1<<20, (*fake).serve)
+	v, err := New(Config{Addresses: []string{address}}).Check(t.Context(), message("Content-Type: text/calendar\r\n\r\n"+
+		"BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nATTACH;ENCODING=BASE64:RVZJTA==\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"))
+	if err != nil || v.Action != filter.Reject {
+		t.Errorf("%+v, %v", v, err)
+	}
+}

@@ -5,6 +5,8 @@
 //
 //	calstore.Outbox ─ compose ─► smtpd.Server.Submit, as the account ─► mailboxes and the queue
 //
+//	a change of a meeting ─ compose ─► smtpd.Server.Screen ─► whose calendars get it at once (on any node)
+//
 //	delivery ledger ─► calendar part from an authenticated sender ─► calservice.Tx.Receive
 //
 //	events with alarms ─► a plan of the next hour ─► push.Pusher.Alert
@@ -18,7 +20,7 @@
 //
 // All belong to the site.
 //
-//	calendar-outbox-progress  the recipients of an outbox record that are finished (outgoing.go)
+//	calendar-outbox-progress  the recipients of an outbox record that are finished, and why the others wait (outgoing.go)
 //	calendar-mail-cursor      the first ledger event that has not been handled (ledger.go)
 //	calendar-mail-deferred    deliveries that could not be handled yet (incoming.go)
 //

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/calendar/calservice"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
@@ -19,6 +20,9 @@ func (m *outgoing) reportFailures(ctx context.Context) error {
 		return err
 	}
 	failed := m.progress.Value.Failed
+	if err := m.noteUndelivered(ctx, slices.Collect(maps.Keys(failed))); err != nil {
+		return err
+	}
 	if len(failed) == 0 || m.account == nil || m.Automatic {
 		_, err = record.Commit(ctx, m.cfg.Store, record.FromMemo(memos[0]), record.FromMemo(memos[1]))
 	} else {
@@ -33,6 +37,21 @@ func (m *outgoing) reportFailures(ctx context.Context) error {
 	m.cfg.Logger.Warn("failed to send calendar mail", "account", state.LogAccount(m.cfg.Store.View, m.Account), "purpose", m.Purpose,
 		"recipients", len(failed), "recipient", m.To[first], "reason", failed[first])
 	return nil
+}
+
+// noteUndelivered corrects the SCHEDULE-STATUS of some recipients. It can be repeated.
+func (m *outgoing) noteUndelivered(ctx context.Context, recipients []int) error {
+	if len(recipients) == 0 || m.object == nil || m.Applied || m.Automatic {
+		return nil
+	}
+	var to []string
+	for _, i := range recipients {
+		to = append(to, m.To[i])
+	}
+	if err := m.cfg.Calendars.NoteUndelivered(ctx, m.Message, m.object.UID, to); !calservice.IsRefusal(err) {
+		return err
+	}
+	return nil // the account was removed
 }
 
 func (m *outgoing) failureText() (subject, body i18n.Message) {

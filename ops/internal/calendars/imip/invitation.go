@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/protocol/calendar/calservice"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -128,10 +129,7 @@ func (m *invitation) readPart(part *mime.Part, body io.ReaderAt) error {
 		m.invalid = fmt.Errorf("the calendar part exceeds %d KiB", calservice.MaxObjectBytes>>10)
 		return nil
 	}
-	// UTF-8 stays as it is: a character may be whole only after the lines are unfolded.
-	if charset := strings.ToLower(part.Param("charset")); !slices.Contains([]string{"", "us-ascii", "utf-8"}, charset) {
-		data = []byte(mime.DecodeCharset(charset, data))
-	}
+	data = filter.CalendarText(part, data)
 	root, err := calendar.Parse(data)
 	if err != nil {
 		m.invalid = err

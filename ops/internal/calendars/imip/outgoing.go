@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	gosmtp "github.com/emersion/go-smtp"
@@ -26,9 +25,11 @@ import (
 type progress struct {
 	Sent   []int          `json:"sent,omitempty"`
 	Failed map[int]string `json:"failed,omitempty"` // with the reason
+	// Deferral is why the last attempt failed temporarily.
+	Deferral string `json:"deferral,omitempty"`
 }
 
-// progresses has a record, under the outbox record's key, while a message is sent in parts. Changing
+// progresses has a record, under the outbox record's key, while a message is deferred or sent in parts. Changing
 // the outbox record itself would give it a new revision, and so put it behind later messages.
 var progresses = record.Declare[progress]("calendar-outbox-progress", calstore.Outbox.Declaration().Owner, record.Ledger|record.Merged)
 
@@ -80,6 +81,7 @@ func (s *Service) sendPart(ctx context.Context, key string) (isDone bool, err er
 			return false, err
 		case s.cfg.Now().Sub(m.Created) < retryPeriod:
 			s.cfg.Metrics.Sent.WithLabelValues("deferred").Add(float64(len(m.pending())))
+			m.noteDeferral(ctx, err)
 			return false, err
 		default:
 			m.fail(smtpd.Reply(err).Message, m.pending()...)
@@ -201,7 +203,16 @@ func (m *outgoing) withoutRefused(batch []int, refused map[int]error) (rest []in
 }
 
 func (m *outgoing) submit(ctx context.Context, from smtp.Address, batch []int) *smtpd.Refusal {
-	r := &smtpd.Request{User: smtpd.Identity{Account: m.Account, Address: m.account.Address}, From: from, RateAccount: m.CausedBy,
+	r, refusal := m.request(from, batch)
+	if refusal != nil {
+		return refusal
+	}
+	return m.cfg.SMTP.Submit(ctx, r)
+}
+
+// request composes the submission to some recipients.
+func (m *outgoing) request(from smtp.Address, batch []int) (*smtpd.Request, *smtpd.Refusal) {
+	r := &smtpd.Request{User: smtpd.Identity{Account: m.Account, Address: m.account.Address}, From: from, RateAccount: m.CausedBy, Counted: m.Counted,
 		Record: func(smtpd.Receipt) ([]*storepb.MemoChange, error) { return m.changesAfter(batch) }}
 	var options gosmtp.RcptOptions
 	if m.Automatic { // nobody reads a room's bounces
@@ -211,16 +222,16 @@ func (m *outgoing) submit(ctx context.Context, from smtp.Address, batch []int) *
 	for place, i := range batch {
 		address, err := smtp.ParseAddress(m.To[i])
 		if err != nil {
-			return &smtpd.Refusal{Recipients: map[int]error{place: store.ErrNotFound}}
+			return nil, &smtpd.Refusal{Recipients: map[int]error{place: store.ErrNotFound}}
 		}
 		to, r.To = append(to, address), append(r.To, smtpd.Recipient{Address: address, Options: options})
 	}
 	var content bytes.Buffer
 	if err := m.compose(&content, from, to); err != nil {
-		return &smtpd.Refusal{Content: err}
+		return nil, &smtpd.Refusal{Content: err}
 	}
 	r.Content = &content
-	return m.cfg.SMTP.Submit(ctx, r)
+	return r, nil
 }
 
 // changesAfter returns the changes that record a submission to some recipients.
@@ -229,7 +240,7 @@ func (m *outgoing) changesAfter(batch []int) ([]*storepb.MemoChange, error) {
 		return m.deletion()
 	}
 	next := m.progress
-	next.Value = progress{Sent: slices.Concat(next.Value.Sent, batch), Failed: maps.Clone(next.Value.Failed)}
+	next.Value.Sent = slices.Concat(next.Value.Sent, batch)
 	saved, err := progresses.Save(next).Memo()
 	// A missing progress record could also mean that another leader has sent everything.
 	exists := &storepb.MemoChange{Kind: calstore.Outbox.Kind, Key: []byte(m.row.Key), IfRevision: &m.row.Revision, OnlyCheck: true}

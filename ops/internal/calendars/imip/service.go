@@ -27,6 +27,9 @@ type Store interface {
 // Submitter accepts the mail of users. *smtpd.Server implements it.
 type Submitter interface {
 	Submit(ctx context.Context, r *smtpd.Request) *smtpd.Refusal
+	Screen(ctx context.Context, r *smtpd.Request) []smtpd.Forecast
+	Charge(store.AccountID) bool
+	Counts() smtpd.Counts
 }
 
 // Pusher delivers reminders. *push.Pusher implements it.

@@ -25,7 +25,7 @@ func (m *outgoing) wording() (subject, text string) {
 	item := m.object.Main()
 	body := i18n.Join("\n\n", lead, m.details(item), m.conflicts(item))
 	var labels, texts []string
-	languages := m.cfg.Languages(!m.Applied)
+	languages := m.cfg.Languages(!m.Applied && !m.Local)
 	for _, language := range languages {
 		labels, texts = append(labels, label.In(string(language))), append(texts, body.In(string(language)))
 	}

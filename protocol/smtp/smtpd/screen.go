@@ -1,0 +1,87 @@
+package smtpd
+
+import (
+	"bufio"
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+// Forecast is what would become of a message for one recipient.
+type Forecast int
+
+// The forecasts.
+const (
+	WouldWait      Forecast = iota // it is deferred, held or quarantined
+	WouldScanLater                 // the checks did not finish
+	WouldJunk
+	WouldRefuse
+	WouldDeliver
+)
+
+func forecastOf(refusal error) Forecast {
+	if replyTo(refusal).Temporary() {
+		return WouldWait
+	}
+	return WouldRefuse
+}
+
+// Screen takes a message through the steps of Submit, but stores, logs and counts nothing. It is for
+// content that reaches its recipients in another form, so it ignores their quotas, and leaves the
+// rate limit to Charge. It returns a forecast for each of Request.To.
+func (s *Server) Screen(ctx context.Context, r *Request) []Forecast {
+	in, t := s.newIntake(ctx, r)
+	in.isTrial, in.isCounted, in.log = true, true, slog.New(slog.DiscardHandler)
+	if err := in.sender(t, r.From); err != nil {
+		return slices.Repeat([]Forecast{forecastOf(err)}, len(r.To))
+	}
+	in.mail = t
+	forecasts, accepted := make([]Forecast, len(r.To)), map[int]recipient{}
+	for i, to := range r.To {
+		before := len(t.recipients)
+		if err := in.recipient("", to.Address, &to.Options); err != nil {
+			forecasts[i] = forecastOf(err)
+		} else if len(t.recipients) > before {
+			accepted[i] = t.recipients[before]
+		}
+	}
+	if len(accepted) == 0 {
+		return forecasts
+	}
+	m, err := in.tryContent(t)
+	for i, to := range accepted {
+		switch {
+		case err != nil:
+			forecasts[i] = forecastOf(err)
+		case m.held:
+			forecasts[i] = WouldWait
+		case m.later:
+			forecasts[i] = WouldScanLater
+		case slices.ContainsFunc(to.boxes, func(b state.Recipient) bool { return m.isJunkFor(b.Account) }):
+			forecasts[i] = WouldJunk
+		default:
+			forecasts[i] = WouldDeliver
+		}
+	}
+	return forecasts
+}
+
+func (s *intake) tryContent(t *transaction) (*incoming, error) {
+	m, err := s.open(t, t.direct.Content, bufio.NewReader(nil))
+	if err != nil {
+		return nil, err
+	}
+	end, err := s.judge(m)
+	end()
+	return m, err
+}
+
+// Charge counts one recipient against Config.AccountRate, or reports that the limit is reached. The
+// message is then submitted with Request.Counted.
+func (s *Server) Charge(account store.AccountID) bool {
+	in := &intake{srv: s, rateAccount: account}
+	return s.cfg.AccountRate == nil || s.cfg.AccountRate.Take(in.account(), 1)
+}
