@@ -66,6 +66,7 @@ func TestMemoryStaysBounded(t *testing.T) {
 			return // the node may be gone
 		}
 	}
+	testExpansions(t, s)
 	t.Run("a large attachment still works", func(t *testing.T) {
 		u := newMemoryUser(t, s, "large@example.test")
 		watchMemory(t, s, u.readLargeAttachment)

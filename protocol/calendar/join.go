@@ -1,12 +1,20 @@
 package calendar
 
-import "fmt"
+import (
+	"crypto/sha256"
+	"fmt"
+)
 
 // Joiner writes many objects as one file. The zero value is usable.
 type Joiner struct {
-	written map[string]int    // how many zones were written for a TZID
-	names   map[string]string // the TZID in the file, by the text of a VTIMEZONE
+	written map[digest]int // how many zones were written for a TZID
+	numbers map[digest]int // the number behind the TZID in the file, by the text of a VTIMEZONE
 }
+
+// digest stands for a text. Each object can have large zones of its own, which must not add up.
+type digest [sha256.Size]byte
+
+func digestOf(text string) digest { return sha256.Sum256([]byte(text)) }
 
 // Begin appends the start of the file. name is the calendar's name, and may be empty.
 func (j *Joiner) Begin(b []byte, name string) []byte {
@@ -24,7 +32,7 @@ func (j *Joiner) Begin(b []byte, name string) []byte {
 // new one is renamed.
 func (j *Joiner) Append(b []byte, root *Component) []byte {
 	if j.written == nil {
-		j.written, j.names = map[string]int{}, map[string]string{}
+		j.written, j.numbers = map[digest]int{}, map[digest]int{}
 	}
 	renamed := map[string]string{}
 	for _, c := range root.Components("VTIMEZONE") {
@@ -49,18 +57,26 @@ func (j *Joiner) Append(b []byte, root *Component) []byte {
 // nameOf returns the TZID that a zone has in the file, and whether the file lacks the zone so far.
 func (j *Joiner) nameOf(zone *Component) (name string, isNew bool) {
 	tzid := zone.Text("TZID")
-	text := tzid // readers know a zone with a well-known name, so one definition is enough
+	id := digestOf(tzid)
+	text := id // readers know a zone with a well-known name, so one definition is enough
 	if Location(tzid) == nil {
-		text = string(zone.Encode())
+		text = sha256.Sum256(zone.Encode())
 	}
-	if name, ok := j.names[text]; ok {
-		return name, false
+	number, isKnown := j.numbers[text]
+	if !isKnown {
+		for ; j.written[digestOf(numbered(tzid, number))] > 0; number = j.written[id] {
+			j.written[id]++
+		}
+		j.written[digestOf(numbered(tzid, number))], j.numbers[text] = 1, number
 	}
-	for name = tzid; j.written[name] > 0; name = fmt.Sprintf("%s %d", tzid, j.written[tzid]) {
-		j.written[tzid]++
+	return numbered(tzid, number), !isKnown
+}
+
+func numbered(tzid string, number int) string {
+	if number == 0 {
+		return tzid
 	}
-	j.written[name], j.names[text] = 1, name
-	return name, true
+	return fmt.Sprintf("%s %d", tzid, number)
 }
 
 func withZonesRenamed(item *Component, names map[string]string) *Component {

@@ -44,7 +44,8 @@ func NewObject(root *Component) (*Object, error) {
 		case uid == "":
 			return nil, fmt.Errorf("%w: a %s has no UID", ErrObject, c.Name)
 		case o.UID == "":
-			o.UID, o.Type = uid, c.Name
+			// Callers keep these for many objects, and a substring would keep the whole text of each.
+			o.UID, o.Type = strings.Clone(uid), strings.Clone(c.Name)
 		case uid != o.UID || c.Name != o.Type:
 			return nil, fmt.Errorf("%w: all components must have the same type and UID", ErrObject)
 		}

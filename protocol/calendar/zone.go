@@ -44,6 +44,7 @@ func ianaLocation(name string) *time.Location {
 	if name == "" || name[0] < 'A' || name[0] > 'Z' || name == "Local" || strings.Contains(name, " ") || path.Clean(name) != name {
 		return nil
 	}
+	name = strings.Clone(name) // the cache must not keep the file that the name is a part of
 	l, err := time.LoadLocation(name)
 	if err != nil {
 		return nil
@@ -65,7 +66,7 @@ func Location(tzid string) *time.Location {
 		return l.(*time.Location)
 	}
 	if l := ics.WindowsTimezoneToIANA(tzid); l != nil {
-		windowsLocations.Store(tzid, l)
+		windowsLocations.Store(strings.Clone(tzid), l)
 		return l
 	}
 	parts := strings.Split(tzid, "/")

@@ -5,6 +5,9 @@
 // the lease. Deep code finds the lease in its context. The server releases the lease when the
 // response has been sent. Nothing is stored. A nil Budget or Lease grants everything.
 //
+// Output that repeats a part of its input has no bound in the input's size. It is either streamed,
+// or charged to a Meter while it is produced.
+//
 // A lease that cannot grow waits. These rules keep the waiting fair and finite:
 //
 //   - One request holds at most half of the budget, and the other requests of its account together

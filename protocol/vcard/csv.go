@@ -17,6 +17,7 @@ const (
 	maxTitleRows = 10
 	// These keep a file of nothing but separators from taking much memory.
 	maxLineBytes = 64 << 10
+	maxRowBytes  = 512 << 10
 	maxLines     = 20 * MaxCards
 )
 
@@ -51,8 +52,26 @@ func readCSV(text string, add func([]property) error) error {
 	}
 }
 
-func newCSVReader(text string, separator rune) *csv.Reader {
-	r := csv.NewReader(strings.NewReader(text))
+// rowReader bounds the size of a row. Quoted line breaks let a row span the whole file, and each
+// separator in it takes some 40 bytes of memory.
+type rowReader struct {
+	*csv.Reader
+	input *io.LimitedReader
+}
+
+// Read returns the next row.
+func (r *rowReader) Read() ([]string, error) {
+	r.input.N = maxRowBytes
+	row, err := r.Reader.Read()
+	if r.input.N == 0 && !errors.Is(err, csv.ErrQuote) { // an unclosed quotation mark has a better message
+		return nil, &Problem{Code: "format"}
+	}
+	return row, err
+}
+
+func newCSVReader(text string, separator rune) *rowReader {
+	input := &io.LimitedReader{R: strings.NewReader(text)}
+	r := &rowReader{csv.NewReader(input), input}
 	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
 	return r
 }
@@ -70,7 +89,7 @@ func rereadLeniently(line string, failure *csv.ParseError, separator rune) ([]st
 
 // findHeadings tries each separator on the first rows, and returns a reader of the rows after the
 // headings. It returns nil if no heading names a contact's name, address or phone number.
-func findHeadings(text string) (best *csv.Reader, columns []column) {
+func findHeadings(text string) (best *rowReader, columns []column) {
 	most := 0
 	for _, separator := range ",;\t|" {
 		r := newCSVReader(text, separator)

@@ -172,8 +172,8 @@ func newProperty(name string, params any, value string) property {
 		if !isList {
 			values = []any{asObject(params)[param]}
 		}
+		key := strings.ToLower(param)
 		for _, value := range values {
-			key := strings.ToLower(param)
 			p.params[key] = append(p.params[key], fmt.Sprint(value))
 		}
 	}

@@ -20,6 +20,9 @@ const (
 	maxValueDepth = 32
 )
 
+// maxParentBytes bounds the path that the patches within one object all repeat. It fits any id.
+const maxParentBytes = 300
+
 // unpatched are the properties that always have a vCard form, or that belong to the server.
 var unpatched = []string{"@type", "version", "uid", "created", "updated", "members", "vCardProps", "id", "addressBookIds"}
 
@@ -63,7 +66,8 @@ func missingFrom(converted, original object) (patches []patch) {
 			at := append(slices.Clip(path), key)
 			switch {
 			case key == "@type" || want[key] == nil || slices.Contains(unpatched, at[0]) || sameValue(have[key], want[key]):
-			case asObject(want[key]) != nil && len(at) < maxPathLength && (asObject(have[key]) != nil || len(at) == 1 && isList(key)):
+			case asObject(want[key]) != nil && len(at) < maxPathLength && len(strings.Join(at, "")) <= maxParentBytes &&
+				(asObject(have[key]) != nil || len(at) == 1 && isList(key)):
 				compare(at, asObject(have[key]), asObject(want[key]))
 			default:
 				patches = append(patches, patch{at, want[key]})

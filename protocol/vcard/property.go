@@ -171,17 +171,7 @@ func (p property) append(b []byte) []byte {
 	if validName.MatchString(p.group) {
 		line = p.group + "." + line
 	}
-	for _, name := range slices.Sorted(maps.Keys(p.params)) {
-		for _, value := range p.params[name] {
-			if value = strings.ReplaceAll(value, `"`, "'"); strings.ContainsAny(value, ":;,") {
-				value = `"` + value + `"`
-			}
-			if validName.MatchString(name) {
-				line += ";" + strings.ToUpper(name) + "=" + value
-			}
-		}
-	}
-	line = strings.ToValidUTF8(noLineBreaks.Replace(line+":"+p.value), "")
+	line = strings.ToValidUTF8(noLineBreaks.Replace(line+p.paramText()+":"+p.value), "")
 	for len(line) > 74 {
 		n := 74
 		for !utf8.RuneStart(line[n]) {
@@ -190,4 +180,25 @@ func (p property) append(b []byte) []byte {
 		b, line = append(append(b, line[:n]...), "\r\n "...), line[n:]
 	}
 	return append(append(b, line...), "\r\n"...)
+}
+
+// paramText repeats the name of a parameter for each value, which all clients understand. Where that
+// would multiply a long name, it writes a list instead (RFC 6350 §5).
+func (p property) paramText() string {
+	var text strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(p.params)) {
+		if !validName.MatchString(name) {
+			continue
+		}
+		before := ";" + strings.ToUpper(name) + "="
+		for _, value := range p.params[name] {
+			if value = strings.ReplaceAll(value, `"`, "'"); strings.ContainsAny(value, ":;,") {
+				value = `"` + value + `"`
+			}
+			if text.WriteString(before + value); len(name)*len(p.params[name]) > maxParameterBytes {
+				before = ","
+			}
+		}
+	}
+	return text.String()
 }

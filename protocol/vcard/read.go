@@ -21,7 +21,7 @@ const (
 	MaxCards      = 10_000
 	maxProperties = 150_000
 	// The text of the cards may exceed three times the file's size, which a charset can explain, by
-	// this much. Headings and the names of groups are repeated for each card.
+	// this much. Headings and the names of groups are repeated for each card, and labels for each entry.
 	maxRepeatedBytes = 8 << 20
 	// Photos must fit into a card, and leave room for the other cards of an account.
 	maxPhotoBytes  = 200 << 10
@@ -45,7 +45,22 @@ type File struct {
 	Cards         []*Card // without group cards
 	OmittedPhotos int
 
-	properties, photoBytes, textBytesLeft int
+	properties, photoBytes  int
+	textBytes, maxTextBytes int // as JSON
+}
+
+// MemoryBytes estimates the memory for the cards, and for encoding them as JSON.
+func (f *File) MemoryBytes() int64 { return 4*int64(f.textBytes) + 320*int64(f.properties) }
+
+// count adds one more copy of a text, and reports whether the file is still within its limit.
+func (f *File) count(text string) bool {
+	f.textBytes += len(text)
+	for i := range len(text) {
+		if text[i] < ' ' {
+			f.textBytes += len(`\u0000`) - 1
+		}
+	}
+	return f.textBytes <= f.maxTextBytes
 }
 
 var beginsVCard = regexp.MustCompile(`(?i)(?:^|[\r\n])(?:\x{FEFF})?[ \t]*BEGIN: ?VCARD`)
@@ -59,7 +74,7 @@ func Read(raw []byte) (*File, error) {
 			return nil, err
 		}
 	}
-	f := &File{textBytesLeft: 3*len(raw) + maxRepeatedBytes}
+	f := &File{maxTextBytes: 3*len(raw) + maxRepeatedBytes}
 	if isVCard() {
 		err = readVCards(raw, f.add)
 	} else {
@@ -85,11 +100,17 @@ func decodeText(raw []byte) ([]byte, error) {
 // add converts one record. A record without a UID gets one that follows from its content, so that
 // importing a file twice adds nothing.
 func (f *File) add(properties []property) error {
+	labels := labelsOf(properties)
 	for _, p := range properties {
 		f.properties += p.weight()
-		f.textBytesLeft -= len(p.value)
+		for name, values := range p.params {
+			f.count(name + strings.Join(values, ""))
+		}
+		if !f.count(p.group+p.name) || !f.count(p.value) || !f.count(labels[p.group]) {
+			return &Problem{Code: "tooLarge"}
+		}
 	}
-	if f.properties > maxProperties || f.textBytesLeft < 0 || len(f.Cards) == MaxCards {
+	if f.properties > maxProperties || len(f.Cards) == MaxCards {
 		return &Problem{Code: "tooLarge"}
 	}
 	c := toCard(properties)
@@ -128,6 +149,7 @@ func (f *File) limitPhotos(c *Card) {
 	}
 	if size > maxPhotoBytes || f.photoBytes+size > maxPhotosBytes {
 		f.OmittedPhotos++
+		f.textBytes -= size
 		c.Media, size = nil, 0
 	}
 	f.photoBytes += size
@@ -150,9 +172,9 @@ func (f *File) dissolveGroups() error {
 			}
 			if member := byUID[key(uid)]; member != nil {
 				member.Groups = append(member.Groups, group.FullName())
-				f.textBytesLeft -= len(group.FullName())
+				f.count(group.FullName())
 			}
-			if f.textBytesLeft < 0 {
+			if f.textBytes > f.maxTextBytes {
 				return &Problem{Code: "tooLarge"}
 			}
 		}

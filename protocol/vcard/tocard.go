@@ -19,13 +19,19 @@ var (
 // builtInGroups are categories that Google gives to all or to many contacts.
 var builtInGroups = regexp.MustCompile(`(?i)^(\* .*|myContacts|starred|)$`)
 
-func toCard(properties []property) *Card {
-	c, labels := &Card{}, map[string]string{}
+// labelsOf returns the label of each group of properties.
+func labelsOf(properties []property) map[string]string {
+	labels := map[string]string{}
 	for _, p := range properties {
 		if p.name == "X-ABLABEL" {
 			labels[p.group] = strings.TrimSuffix(strings.TrimPrefix(p.text(), "_$!<"), ">!$_")
 		}
 	}
+	return labels
+}
+
+func toCard(properties []property) *Card {
+	c, labels := &Card{}, labelsOf(properties)
 	converted := map[string]bool{}
 	var others []property
 	for _, p := range properties {

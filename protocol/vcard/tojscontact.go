@@ -84,7 +84,8 @@ func (r *cardReader) take(p property) bool {
 		}
 		return ok
 	case "NICKNAME":
-		if names := splitValue(p.value, ','); bare && len(names) > 1 {
+		// Two bytes of a list become a whole entry, so only the first lists are split.
+		if names := splitValue(p.value, ','); bare && len(names) > 1 && len(asObject(r.card["nicknames"])) < maxFields {
 			for _, name := range names {
 				r.takeEntry(property{name: p.name, value: name})
 			}

@@ -109,8 +109,11 @@ func readRecord(lines []string, separator rune) (cells []string, used int, err e
 	if err == nil {
 		return cells, 1, nil
 	}
-	quotes := 0
+	quotes, size := 0, 0
 	for i, line := range lines[:min(len(lines), maxCellLines)] {
+		if size += len(line); size > maxLineBytes { // each separator takes some 40 bytes of memory
+			break
+		}
 		if quotes += strings.Count(line, `"`); quotes%2 == 0 {
 			if cells, err = read(lines[:i+1], false); err == nil {
 				return cells, i + 1, nil

@@ -57,3 +57,11 @@ func (e *Entry) fail(err error) {
 		e.Err = err
 	}
 }
+
+// ReadMemory estimates the memory for reading a file. The size of a workbook says little, because it is compressed.
+func ReadMemory(raw []byte) int64 {
+	if isZIP(raw) {
+		return maxUnzippedBytes
+	}
+	return 20 * int64(len(raw))
+}

@@ -152,11 +152,13 @@ func readSheet(f *excelize.File, name string, budget *int) (rows []row, err erro
 			return nil, errWorkbookDamaged
 		}
 		r := mergeValues(line, cells, values)
-		text := strings.Join(r.cells, "")
-		if *budget -= 1 + len(text) + bytesPerCell*len(r.cells); *budget < 0 || len(r.cells) > maxColumns || len(rows) > MaxLines {
+		for _, cell := range r.cells { // before they are joined, because all can be one long shared string
+			*budget -= bytesPerCell + len(cell)
+		}
+		if *budget--; *budget < 0 || len(r.cells) > maxColumns || len(rows) > MaxLines {
 			return nil, errWorkbookTooLarge
 		}
-		if trim(text) != "" && !strings.HasPrefix(r.at(0), "#TYPE ") {
+		if trim(strings.Join(r.cells, "")) != "" && !strings.HasPrefix(r.at(0), "#TYPE ") {
 			rows = append(rows, r)
 		}
 	}

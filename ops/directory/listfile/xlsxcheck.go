@@ -20,6 +20,7 @@ import (
 // Limits of a workbook.
 const (
 	maxUnzippedBytes = 64 << 20
+	maxSharedBytes   = 2 * MaxBytes // of the shared strings, each counted for every cell that has it
 	maxSheets        = 200
 	maxSheetElements = 4_000_000 // of XML in all sheets, which are read as streams
 	maxOtherElements = 1_000_000 // in the other parts, which are held in memory
@@ -50,7 +51,7 @@ func checkWorkbook(raw []byte) (Remarks, error) {
 	if err := checkKind(archive); err != nil {
 		return Remarks{}, err
 	}
-	var c workbookCheck
+	c := workbookCheck{sizes: map[int]int{}, uses: map[int]int{}}
 	var size uint64
 	for _, f := range archive.File {
 		if size += min(f.UncompressedSize64, maxUnzippedBytes+1); size > maxUnzippedBytes { // archive/zip reads no more than is declared
@@ -62,6 +63,13 @@ func checkWorkbook(raw []byte) (Remarks, error) {
 	}
 	if c.stringsUsed > c.strings {
 		return Remarks{}, errWorkbookDamaged
+	}
+	var sharedBytes int64
+	for index, cells := range c.uses {
+		sharedBytes += int64(cells) * int64(c.sizes[index])
+	}
+	if sharedBytes > maxSharedBytes {
+		return Remarks{}, errWorkbookTooLarge
 	}
 	var remarks Remarks
 	if c.uncalculated {
@@ -90,11 +98,12 @@ func checkKind(archive *zip.Reader) error {
 // workbookCheck counts what the XML parts of a workbook hold.
 type workbookCheck struct {
 	sheetElements, otherElements int
-	rowValues                    int    // in the current row
-	stringBytes                  int    // in the current shared string
-	awaitsResult                 bool   // the current cell has a formula, and no value so far
-	cellType                     string // of the current cell: "s" is a shared string, and "str" the text of a formula
-	strings, stringsUsed         int    // the number of shared strings, and one more than the highest index in a cell
+	rowValues                    int         // in the current row
+	stringBytes                  int         // in the current shared string
+	awaitsResult                 bool        // the current cell has a formula, and no value so far
+	cellType                     string      // of the current cell: "s" is a shared string, and "str" the text of a formula
+	strings, stringsUsed         int         // the number of shared strings, and one more than the highest index in a cell
+	sizes, uses                  map[int]int // of each shared string
 	uncalculated                 bool
 }
 
@@ -142,10 +151,12 @@ func (c *workbookCheck) text(data xml.CharData, open []string) {
 	case len(open) < 2:
 	case open[1] == "si":
 		c.stringBytes += len(data)
+		c.sizes[c.strings-1] = c.stringBytes
 	case open[1] == "sheetData" && open[len(open)-1] == "v":
 		c.awaitsResult = false
 		if index, err := strconv.Atoi(string(data)); err == nil && c.cellType == "s" {
 			c.stringsUsed = max(c.stringsUsed, index+1)
+			c.uses[index]++
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory/listfile"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -39,6 +40,11 @@ type step struct {
 // importer makes a method of a way to plan.
 func (l *Lists) importer(fill func(*plan, context.Context) error, apply bool) func(context.Context, admin.ListRequest) (admin.ListReport, error) {
 	return func(ctx context.Context, r admin.ListRequest) (admin.ListReport, error) {
+		memory := membudget.From(ctx).Scratch()
+		defer memory.Release()
+		if err := memory.Need(listfile.ReadMemory(r.File)); err != nil {
+			return admin.ListReport{}, err
+		}
 		if err := l.running.Acquire(ctx, 1); err != nil {
 			return admin.ListReport{}, err
 		}

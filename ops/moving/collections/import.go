@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/calendar/calservice"
 	"github.com/quorumail/quorumail/protocol/vcard"
@@ -25,15 +28,13 @@ type Node interface {
 // ImportCalendarFile imports an .ics file in any common encoding. r names the calendar. After an
 // error, the result counts the parts that were imported before.
 func ImportCalendarFile(ctx context.Context, node Node, r admin.CalendarImportRequest, file []byte) (admin.ImportedItems, error) {
-	items, err := calservice.ReadFile(file)
+	items, err := calservice.SplitFile(nil, file)
 	if err != nil {
 		return admin.ImportedItems{}, err
 	}
-	objects := make([]admin.CalendarObject, len(items))
-	for i, item := range items {
-		objects[i] = admin.CalendarObject(item)
-	}
-	return importObjects(ctx, node, r, objects)
+	return importObjects(ctx, node, r, func(yield func(admin.CalendarObject) bool) {
+		items(func(item calservice.ImportItem) bool { return yield(admin.CalendarObject(item)) })
+	})
 }
 
 // ImportContactFile is ImportCalendarFile for a file of vCards, or a CSV file of contacts.
@@ -64,7 +65,7 @@ func explainProblem(p *vcard.Problem) error {
 	return errors.New("the file is neither a vCard file nor a CSV file of contacts")
 }
 
-func importObjects(ctx context.Context, node Node, r admin.CalendarImportRequest, objects []admin.CalendarObject) (admin.ImportedItems, error) {
+func importObjects(ctx context.Context, node Node, r admin.CalendarImportRequest, objects iter.Seq[admin.CalendarObject]) (admin.ImportedItems, error) {
 	return inParts(objects, func(part []admin.CalendarObject) (res admin.ImportedItems, err error) {
 		r.Objects = part
 		err = node.Call(ctx, "calendar.import", r, &res)
@@ -73,7 +74,7 @@ func importObjects(ctx context.Context, node Node, r admin.CalendarImportRequest
 }
 
 func importCards(ctx context.Context, node Node, r admin.ContactImportRequest, cards []admin.CalendarObject) (admin.ImportedItems, error) {
-	return inParts(cards, func(part []admin.CalendarObject) (res admin.ImportedItems, err error) {
+	return inParts(slices.Values(cards), func(part []admin.CalendarObject) (res admin.ImportedItems, err error) {
 		r.Cards = nil
 		for _, card := range part {
 			r.Cards = append(r.Cards, card.Data)
@@ -85,7 +86,7 @@ func importCards(ctx context.Context, node Node, r admin.ContactImportRequest, c
 
 // inParts calls send with parts that fit into a request. It does so at least once, so that an empty
 // collection is created too.
-func inParts(objects []admin.CalendarObject, send func([]admin.CalendarObject) (admin.ImportedItems, error)) (total admin.ImportedItems, err error) {
+func inParts(objects iter.Seq[admin.CalendarObject], send func([]admin.CalendarObject) (admin.ImportedItems, error)) (total admin.ImportedItems, err error) {
 	var part []admin.CalendarObject
 	size := 0
 	flush := func() error {
@@ -94,9 +95,9 @@ func inParts(objects []admin.CalendarObject, send func([]admin.CalendarObject) (
 		part, size = nil, 0
 		return err
 	}
-	for _, o := range objects {
+	for o := range objects {
 		if len(o.Data) > admin.MaxImportBytes {
-			total.Refused = append(total.Refused, admin.RefusedItem{Title: titleOf(o), Reason: "it is larger than 1 MiB"})
+			total.Refused = append(total.Refused, tooLarge(o))
 			continue
 		}
 		if size+len(o.Data) > admin.MaxImportBytes || len(part) == maxPartObjects {
@@ -108,6 +109,11 @@ func inParts(objects []admin.CalendarObject, send func([]admin.CalendarObject) (
 	}
 	err = flush()
 	return total, err
+}
+
+func tooLarge(o admin.CalendarObject) admin.RefusedItem {
+	title := strings.Clone(plaintext.Truncate(titleOf(o), calservice.MaxNameBytes)) // a substring would keep the whole object
+	return admin.RefusedItem{Title: title, Reason: "it is larger than 1 MiB"}
 }
 
 // titleOf returns the summary or name in an object that is too large to be sent.

@@ -120,6 +120,10 @@ func (m *migration) fetch(ctx context.Context, members []resource) (objects []ad
 				return nil, err
 			}
 		}
+		if len(o.Data) > admin.MaxImportBytes { // at once, because each can be as large as a response
+			m.Refused = append(m.Refused, tooLarge(o))
+			continue
+		}
 		if len(o.Name) > calservice.MaxNameBytes {
 			o.Name = ""
 		}
@@ -158,7 +162,7 @@ func (m *migration) store(ctx context.Context, objects []admin.CalendarObject) (
 	var res admin.ImportedItems
 	if m.from.isCalendar() {
 		r := admin.CalendarImportRequest{Address: m.address, Calendar: m.id(), Create: m.calendarProperties(), Replace: true}
-		res, err = importObjects(ctx, m.node, r, objects)
+		res, err = importObjects(ctx, m.node, r, slices.Values(objects))
 	} else {
 		p := &admin.AddressBookProperties{Name: m.Name, Description: plaintext.Truncate(m.from.BookDescription, maxDescriptionBytes)}
 		res, err = importCards(ctx, m.node, admin.ContactImportRequest{Address: m.address, Book: m.id(), Create: p}, objects)

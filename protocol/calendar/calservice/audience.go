@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
+
+	"github.com/quorumail/quorumail/store/state"
 )
 
 // recipients returns everybody whom the server schedules in either version. An attendee whom the
@@ -53,7 +55,7 @@ func (g *organizing) findAudiences() {
 			continue
 		}
 		for _, item := range m.Items() {
-			size := sizeOf(item)
+			size := weightOf(item)
 			for who, p := range g.attendeesByParty(item) {
 				a := cmp.Or(g.audiences[who], &audience{})
 				if g.audiences[who] = a; isServerScheduled(p) {
@@ -77,28 +79,35 @@ func (g *organizing) affordable(recipients []*Party) ([]*Party, error) {
 			people = append(people, who)
 		}
 	}
-	switch all := slices.Concat(rooms, people); {
-	case g.viewBytes(all) <= maxViewBytes:
-		return all, nil
+	all := slices.Concat(rooms, people)
+	switch views, copies := g.viewBytes(all); {
+	case views <= maxViewBytes:
+		return all, g.memory.Need(copyFactor * int64(views+min(copies, state.MaxUnpackedBytes)))
 	case g.now == nil:
 		return rooms, nil
 	}
 	return nil, errChangeTooLarge()
 }
 
-// viewBytes returns the size of the views that noticeFor computes for some recipients.
-func (g *organizing) viewBytes(recipients []*Party) (total int) {
+// viewBytes returns the size of the views that noticeFor computes for some recipients, and of the
+// copies for those who have an account.
+func (g *organizing) viewBytes(recipients []*Party) (views, copies int) {
 	seen, common := map[string]bool{}, 0
 	for _, m := range []*meeting{g.old, g.now} {
 		if m != nil {
-			common = max(common, sizeOf(m.WithItems().Root))
+			common = max(common, weightOf(m.WithItems().Root))
 		}
 	}
 	for _, who := range recipients {
-		if a := g.audiences[who]; who.Resource != nil || !seen[string(a.key)] {
+		a := g.audiences[who]
+		size := common + max(a.sizeBytes[0], a.sizeBytes[1])
+		if who.Account != nil {
+			copies += size
+		}
+		if who.Resource != nil || !seen[string(a.key)] {
 			seen[string(a.key)] = who.Resource == nil
-			total += common + max(a.sizeBytes[0], a.sizeBytes[1])
+			views += size
 		}
 	}
-	return total
+	return views, copies
 }

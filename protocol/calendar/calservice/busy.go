@@ -104,7 +104,7 @@ func (h *Home) loadWithin(budget *calendar.Budget, ref calstore.Ref, e *Entry) (
 func (h *Home) busyType(item *calendar.Component, owner store.AccountID) calendar.BusyType {
 	answer := accepted
 	for _, p := range item.All("ATTENDEE") {
-		if idOf(h.partyOf(p).Account) == owner && h.partyOf(p) != h.partyOf(item.Prop("ORGANIZER")) {
+		if idOf(h.peekParty(p).Account) == owner && idOf(h.peekParty(item.Prop("ORGANIZER")).Account) != owner {
 			answer = answerOf(p)
 		}
 	}

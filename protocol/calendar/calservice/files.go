@@ -4,10 +4,11 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 
-	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/store/calstore"
 )
@@ -16,25 +17,6 @@ import (
 type ImportItem struct {
 	Name string // the name that it should get; if that is empty or taken, it gets a new one
 	Data []byte
-}
-
-// ReadFile divides an .ics file in any common encoding into its objects.
-func ReadFile(raw []byte) (items []ImportItem, err error) {
-	if bytes.HasPrefix(raw, []byte("PK\x03\x04")) { // Google Calendar exports a ZIP archive
-		return nil, i18n.Errorf(calendar.ErrSyntax, "calendar.file-is-zip", "the file is a ZIP archive: unpack it, and import each .ics file in it")
-	}
-	calendars, err := calendar.ParseAll(raw)
-	if err != nil {
-		return nil, i18n.Errorf(nil, "calendar.file-unreadable", "the file cannot be read as an .ics file: %w", err)
-	}
-	// Other files of that version are close enough to iCalendar. This text would be stored encoded.
-	if calendars[0].Keyword("VERSION") == "1.0" && bytes.Contains(raw, []byte("QUOTED-PRINTABLE")) {
-		return nil, i18n.Errorf(calendar.ErrSyntax, "calendar.file-is-vcalendar", "the file has the old format vCalendar 1.0 (.vcs): export it as iCalendar (.ics)")
-	}
-	for _, root := range calendar.Split(calendars...) {
-		items = append(items, ImportItem{Data: root.Encode()})
-	}
-	return items, nil
 }
 
 // ImportResult counts what an import did.
@@ -53,6 +35,28 @@ type ImportFailure struct {
 // An object whose UID the calendar has already is replaced only if replace is set and the stored one
 // is not newer, so an import can be repeated. Refused objects are listed, and do not end it.
 func (s *Service) Import(ctx context.Context, u User, ref calstore.Ref, items []ImportItem, replace bool) (total ImportResult, err error) {
+	return s.ImportEach(ctx, u, ref, slices.Values(items), replace)
+}
+
+// ImportEach is Import for objects that do not all fit into memory. After an error, the result counts
+// what was imported before.
+func (s *Service) ImportEach(ctx context.Context, u User, ref calstore.Ref, items iter.Seq[ImportItem], replace bool) (total ImportResult, err error) {
+	var pending []ImportItem
+	size := 0
+	for item := range items {
+		if size >= maxPendingBytes || len(pending) == maxImportBatch {
+			if err := s.importAll(ctx, u, ref, pending, replace, &total); err != nil {
+				return total, err
+			}
+			pending, size = nil, 0
+		}
+		pending, size = append(pending, item), size+len(item.Data)
+	}
+	err = s.importAll(ctx, u, ref, pending, replace, &total)
+	return total, err
+}
+
+func (s *Service) importAll(ctx context.Context, u User, ref calstore.Ref, items []ImportItem, replace bool, total *ImportResult) error {
 	for first := true; len(items) > 0 || first; first = false {
 		var batch ImportResult
 		var done int
@@ -62,13 +66,16 @@ func (s *Service) Import(ctx context.Context, u User, ref calstore.Ref, items []
 			return err
 		})
 		if err != nil {
-			return total, err
+			return err
 		}
 		items = items[done:]
-		total = ImportResult{total.Created + batch.Created, total.Updated + batch.Updated, total.Unchanged + batch.Unchanged, append(total.Failed, batch.Failed...)}
+		*total = ImportResult{total.Created + batch.Created, total.Updated + batch.Updated, total.Unchanged + batch.Unchanged, append(total.Failed, batch.Failed...)}
 	}
-	return total, nil
+	return nil
 }
+
+// maxPendingBytes is how much text an import collects before it stores it.
+const maxPendingBytes = 1 << 20
 
 // maxImportBatch bounds the objects of one transaction, each of which adds conditions to its command
 // even if it is unchanged.
@@ -81,7 +88,7 @@ func (tx *Tx) importSome(ref calstore.Ref, items []ImportItem, replace bool, res
 	} else if c.Level < calstore.ReadWrite {
 		return 0, errReadOnly()
 	}
-	for ; done < min(len(items), maxImportBatch) && !tx.IsFull(); done++ {
+	for ; done < len(items) && !tx.IsFull(); done++ {
 		if err := tx.importOne(c, items[done], replace, res); IsRefusal(err) {
 			res.Failed = append(res.Failed, ImportFailure{titleOf(items[done]), err})
 		} else if err != nil {
@@ -96,7 +103,7 @@ func titleOf(item ImportItem) string {
 	if err != nil {
 		return item.Name
 	} else if title := o.Main().Text("SUMMARY"); title != "" {
-		return title
+		return strings.Clone(plaintext.Truncate(title, MaxNameBytes)) // a substring would keep the whole text
 	}
 	return o.UID
 }

@@ -20,12 +20,13 @@ type Home struct {
 	// Account is the user's.
 	Account *storepb.Account
 
-	cfg     *Config
-	db      *calstore.Tx
-	isAdmin bool
-	now     time.Time
-	budget  *calendar.Budget
-	parties map[string]*Party // by address as it is written
+	cfg        *Config
+	db         *calstore.Tx
+	isAdmin    bool
+	now        time.Time
+	budget     *calendar.Budget
+	parties    map[string]*Party // by address as it is written
+	partyBytes int               // the memory of parties
 
 	invitationBudget *calendar.Budget           // for the free/busy times of unaccepted invitations
 	seriesChanges    map[[2]string]seriesChange // by the fingerprints of two versions

@@ -2,7 +2,9 @@ package calservice
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"net/url"
 	"strings"
 
@@ -34,8 +36,24 @@ func (h *Home) Party(address string) (*Party, error) {
 	return p, p.err
 }
 
+// AccountOf returns the account that has an address, or nil. Unlike Party, it is for any number of addresses.
+func (h *Home) AccountOf(address string) *storepb.Account {
+	return h.findParty(address, h.partyBytes < maxPartyBytes).Account
+}
+
 // partyOf returns the party of an ORGANIZER or ATTENDEE. lookupErr reports a failure.
-func (h *Home) partyOf(p *calendar.Property) *Party {
+func (h *Home) partyOf(p *calendar.Property) *Party { return h.party(writtenAddress(p)) }
+
+// maxPartyBytes is the size of a Home's cache of parties from which peekParty adds no more.
+const maxPartyBytes = 2 << 20
+
+// peekParty is partyOf for a comparison with a party that the caller has looked up before. A request
+// that reads many events must not remember all their attendees.
+func (h *Home) peekParty(p *calendar.Property) *Party {
+	return h.findParty(writtenAddress(p), h.partyBytes < maxPartyBytes)
+}
+
+func writtenAddress(p *calendar.Property) string {
 	address := p.Email()
 	if decoded, err := url.PathUnescape(address); err == nil { // RFC 6068 §2
 		address = decoded
@@ -43,13 +61,20 @@ func (h *Home) partyOf(p *calendar.Property) *Party {
 	if address == "" && p != nil {
 		address = p.Value
 	}
-	return h.party(address)
+	return address
 }
 
-func (h *Home) party(address string) *Party {
+func (h *Home) party(address string) *Party { return h.findParty(address, true) }
+
+func (h *Home) findParty(address string, remember bool) *Party {
+	const maxAddressBytes = 2000
+	if len(address) > maxAddressBytes { // no mail reaches it, so it only has to differ from others
+		address = fmt.Sprintf("%x", sha256.Sum256([]byte(address)))
+	}
 	if p := h.parties[address]; p != nil {
 		return p
 	}
+	address = strings.Clone(address) // a substring would keep the whole text of its event
 	p := &Party{}
 	if parsed, err := smtp.ParseAddress(address); err == nil && parsed.Domain != "" {
 		p.Address = strings.ToLower(parsed.Canonical())
@@ -57,7 +82,12 @@ func (h *Home) party(address string) *Party {
 	}
 	if same := h.parties[p.Address]; same != nil && p.Address != "" {
 		p = same
-	} else if p.Address != "" {
+	}
+	if !remember && p.err == nil {
+		return p
+	}
+	const entryBytes = 200
+	if h.partyBytes += entryBytes + len(address); p.Address != "" {
 		h.parties[p.Address] = p
 	}
 	h.parties[address] = p
@@ -173,7 +203,7 @@ func (h *Home) Attendee(item *calendar.Component, who *Party) *calendar.Property
 		return nil
 	}
 	for _, p := range item.Props {
-		if p.Name == "ATTENDEE" && h.partyOf(p) == who {
+		if p.Name == "ATTENDEE" && h.peekParty(p) == who {
 			return p
 		}
 	}

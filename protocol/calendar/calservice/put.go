@@ -76,7 +76,10 @@ func (tx *Tx) Put(c *Calendar, name string, data []byte, opts Options) (w *Writt
 			return err
 		}
 		w = &Written{Created: old.entry == nil || old.Location != c.location(name)}
-		text := o.Encode()
+		text, err := Encode(o)
+		if err != nil {
+			return err
+		}
 		if w.Altered = !bytes.Equal(text, given) || !calendar.IsClean(data); !w.Altered {
 			text = data
 		}

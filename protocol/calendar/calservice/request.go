@@ -156,7 +156,11 @@ func (h *Home) isDeclined(o *calendar.Object, who *Party) bool {
 
 // update stores the recipient's copy, unless it is unchanged. A minor change keeps the schedule tag.
 func (tx *Tx) update(d delivery, held stored, o *calendar.Object, isMinor bool) error {
-	text, kept := o.Encode(), Entry{Flags: calstore.Delivered}
+	text, err := Encode(o)
+	if err != nil {
+		return err
+	}
+	kept := Entry{Flags: calstore.Delivered}
 	if held.entry != nil {
 		if before, err := tx.db.Data(held.Location); err != nil || bytes.Equal(before, text) {
 			return err

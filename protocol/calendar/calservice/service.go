@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/calstore"
 	"github.com/quorumail/quorumail/store/record"
@@ -108,6 +109,7 @@ func (s *Service) Read(ctx context.Context, u User, f func(*Home) error) error {
 type Tx struct {
 	*Home
 	written []*Written
+	memory  membudget.Scratch // for the attendees' copies of a meeting
 
 	mailOnly    bool // the copies of other people are not written
 	loadedBytes int  // of the attendees' copies that were read
@@ -152,6 +154,8 @@ func (s *Service) attempt(ctx context.Context, u User, tx *Tx, f func(*Tx) error
 	if tx.Home, err = s.newHome(db, u); err != nil {
 		return err
 	}
+	tx.memory = membudget.From(ctx).Scratch()
+	defer tx.memory.Release()
 	if err := f(tx); err != nil {
 		return err
 	}

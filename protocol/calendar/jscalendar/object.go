@@ -103,25 +103,44 @@ var (
 )
 
 // diff returns the PatchObject that turns one object into another (RFC 8984 §1.4.9).
-func diff(from, to Object) Object {
+// It is incomplete if the budget has ended.
+func (s *Series) diff(from, to Object) Object {
 	patch := Object{}
-	addDiff(patch, "", from, to)
+	s.addDiff(patch, "", from, to)
 	return patch
 }
 
-func addDiff(patch Object, prefix string, from, to Object) {
-	for name := range from {
-		if to[name] == nil && from[name] != nil {
-			patch[prefix+pointerEncoder.Replace(name)] = nil
-		}
-	}
-	for name, value := range to {
-		if a, b := object(from[name]), object(value); a != nil && b != nil {
-			addDiff(patch, prefix+pointerEncoder.Replace(name)+"/", a, b)
-		} else if !equal(from[name], value) {
+func (s *Series) addDiff(patch Object, prefix string, from, to Object) {
+	set := func(name string, value any) {
+		const entryBytes, copies = 100, 3 // a path is copied when it is encoded
+		if s.charge(entryBytes + copies*(len(prefix)+len(name))) {
 			patch[prefix+pointerEncoder.Replace(name)] = value
 		}
 	}
+	for name := range from {
+		if to[name] == nil && from[name] != nil {
+			set(name, nil)
+		}
+	}
+	for name, value := range to {
+		if a, b := object(from[name]), object(value); a == nil || b == nil {
+			if !equal(from[name], value) {
+				set(name, value)
+			}
+		} else if s.charge(len(prefix) + len(name)) {
+			s.addDiff(patch, prefix+pointerEncoder.Replace(name)+"/", a, b)
+		}
+	}
+}
+
+// charge reports whether so many more bytes may be produced.
+func (s *Series) charge(n int) bool {
+	if s.Memory != nil && s.budget.Err() == nil {
+		if err := s.Memory.Add(int64(n)); err != nil {
+			s.budget.Fail(err)
+		}
+	}
+	return s.budget.Err() == nil
 }
 
 // patched returns a copy of an object with a patch applied. A path into something that no longer

@@ -32,7 +32,7 @@ func (s *Series) readOverrides(base Object) Object {
 	}
 	for key, item := range x.items {
 		if s.budget.Spend(len(base) + len(object(base["participants"]))); s.budget.Err() == nil {
-			overrides[key] = diff(inherited(base, key), without(s.readItem(item), bookkeeping...))
+			overrides[key] = s.diff(inherited(base, key), without(s.readItem(item), bookkeeping...))
 		}
 	}
 	for key := range x.excluded {

@@ -15,6 +15,9 @@ import (
 type Series struct {
 	// Object is the iCalendar form. The methods that change the series change it in place.
 	Object *calendar.Object
+	// Memory, if it is set, is charged for patches. Each override can list all that the master has, so
+	// they are not bounded by the object's size. A refusal ends the budget, whose Err then returns it.
+	Memory interface{ Add(bytes int64) error }
 
 	budget *calendar.Budget
 	zones  map[string]string              // IANA names by TZID

@@ -233,3 +233,5 @@ func TestOverridesAreBounded(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func diff(from, to Object) Object { return Open(nil, calendar.NewBudget(0)).diff(from, to) }

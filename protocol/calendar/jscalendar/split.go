@@ -28,6 +28,7 @@ func (s *Series) Split(id time.Time, uid string) (head, tail *Series, err error)
 	}
 	earlier, _ := slices.BinarySearch(dates, key)
 	head, tail = Open(s.Object.Clone(), s.budget), Open(s.Object.Clone(), s.budget)
+	head.Memory, tail.Memory = s.Memory, s.Memory
 	if err := cmp.Or(head.endBefore(key, dates, earlier), tail.beginAt(key, dates, earlier)); err != nil {
 		return nil, nil, err
 	}
@@ -159,7 +160,7 @@ func (s *Series) UpdateFollowing(id time.Time, old, want Object) error {
 	if err != nil && !errors.Is(err, ErrNoInstance) { // a tail of one instance no longer recurs
 		return err
 	}
-	patch := diff(without(old, "recurrenceRule"), without(want, "recurrenceRule"))
+	patch := s.diff(without(old, "recurrenceRule"), without(want, "recurrenceRule"))
 	event := s.Event()
 	changed := patched(event, patch)
 	if differ(old, want, "recurrenceRule") {

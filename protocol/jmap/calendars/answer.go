@@ -80,13 +80,8 @@ func (x *session) reply(c *calservice.Calendar, e *calservice.Entry, message *ca
 	}
 	items := o.Items()
 	if message.Master() == nil {
-		index, err := o.Index()
-		if err != nil {
+		if items, err = calservice.Overrides(o, message); err != nil {
 			return err
-		}
-		items = nil
-		for _, item := range message.Items() {
-			items = append(items, index.Override(item.Time("RECURRENCE-ID")))
 		}
 	}
 	for _, item := range items {

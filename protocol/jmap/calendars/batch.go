@@ -153,6 +153,7 @@ func (b *batch) try(ctx context.Context, x *session, s step) (o outcome, err err
 		o.changed, err = s.do(x)
 		return err
 	})
+	x.patches.Release()
 	if o.refusal = asSetError(err); o.refusal == nil && err != nil {
 		return o, err
 	}

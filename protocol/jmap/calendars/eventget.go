@@ -105,7 +105,7 @@ func (g *getter) addSeries(base eventID, ids []eventID) error {
 		event, span, err := g.read(s, whole, id)
 		if errors.Is(err, jscalendar.ErrNoInstance) {
 			continue
-		} else if err != nil {
+		} else if err := cmp.Or(err, g.home.Options(c).Budget.Err()); err != nil {
 			return err
 		}
 		if g.Properties != nil {

@@ -128,7 +128,7 @@ func (e *edit) current() (event jmap.Object, err error) {
 	} else if event, _, err = e.series.Instance(e.id.instance, nil); err != nil {
 		return nil, err
 	}
-	return annotate(event, e.id, e.in, e.isOrigin(e.in, e.series.Object)), nil
+	return annotate(event, e.id, e.in, e.isOrigin(e.in, e.series.Object)), e.home.Options(e.in).Budget.Err()
 }
 
 func (a *eventSetArgs) change(x *session, id string, patch jmap.Patch) (jmap.Object, error) {
@@ -181,10 +181,10 @@ func (e *edit) moveTo(target *calservice.Calendar) (err error) {
 
 // save stores the series if it has changed.
 func (e *edit) save() error {
-	if bytes.Equal(e.before, e.series.Object.Encode()) {
-		return nil
-	}
 	if err := e.home.Options(e.in).Budget.Err(); err != nil { // the conversion may be incomplete
+		return err
+	}
+	if text, err := calservice.Encode(e.series.Object); err != nil || bytes.Equal(e.before, text) {
 		return err
 	}
 	e.series.Finish(e.Now(), e.isOrigin(e.in, e.series.Object))

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
+	"iter"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
@@ -47,7 +47,10 @@ func (s *service) importFile(ctx context.Context, c *jmapd.Call, args *importArg
 	if err != nil {
 		return nil, asMethodError(err)
 	}
-	res, err := s.Service.Import(ctx, userOf(c), ref, items, true)
+	res, err := s.Service.ImportEach(ctx, userOf(c), ref, items, true)
+	if stored := res.Created + res.Updated; err != nil && stored > 0 { // RFC 8620 §3.6.2: other errors mean that nothing changed
+		return nil, jmap.Fail("serverPartialFail", "the import stopped after %d events (%s): import the file again to add the rest", stored, store.ErrorText(err))
+	}
 	failed := []jmap.Object{}
 	for _, f := range res.Failed[:min(len(res.Failed), maxFailures)] {
 		failed = append(failed, jmap.Object{"title": f.Title, "reason": f.Err.Error()})
@@ -56,42 +59,24 @@ func (s *service) importFile(ctx context.Context, c *jmapd.Call, args *importArg
 }
 
 // readFile does not use Call.ReadBlob, which reserves more memory than a large calendar can get.
-func readFile(ctx context.Context, c *jmapd.Call, blobID string) ([]calservice.ImportItem, error) {
-	r, err := c.OpenBlob(ctx, blobID)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-	raw, err := c.Memory().ReadAll(io.LimitReader(r, maxImportBytes+1))
-	if err != nil {
-		return nil, err
-	} else if len(raw) > maxImportBytes {
+func readFile(ctx context.Context, c *jmapd.Call, blobID string) (iter.Seq[calservice.ImportItem], error) {
+	raw, err := c.LoadBlob(ctx, blobID, maxImportBytes)
+	if errors.Is(err, store.ErrTooLarge) && !errors.Is(err, membudget.ErrTooLarge) {
 		return nil, jmap.Fail("requestTooLarge", "a file cannot exceed %d MiB: split it, or ask an administrator to import it", maxImportBytes>>20)
-	}
-	if err := c.Memory().Grow(treeBytes(raw)); err != nil {
+	} else if err != nil {
 		return nil, err
 	}
-	return calservice.ReadFile(raw)
-}
-
-// treeBytes estimates the memory for a parsed file, and for its objects as text.
-func treeBytes(raw []byte) (n int64) {
-	for _, b := range raw {
-		if n += 3; b == '\n' || b == '\r' || b == ';' || b == ',' {
-			n += 50
-		}
-	}
-	return n
+	return calservice.SplitFile(c.Memory(), raw)
 }
 
 // leasedText is a text that draws on the memory budget as it grows.
 type leasedText struct {
 	strings.Builder
-	lease *membudget.Lease
+	meter *membudget.Meter
 }
 
 func (t *leasedText) Write(b []byte) (int, error) {
-	if err := t.lease.Grow(4 * int64(len(b))); err != nil { // the response copies it
+	if err := t.meter.Add(4 * int64(len(b))); err != nil { // the response copies it
 		return 0, err
 	}
 	return t.Builder.Write(b)
@@ -102,7 +87,7 @@ func (x *session) exportFile(args *fileArgs) (jmap.Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	text := &leasedText{lease: x.call.Memory()}
+	text := &leasedText{meter: x.call.Memory().Meter("the exported calendar")}
 	err = x.home.Export(c, text)
 	return jmap.Object{"accountId": args.AccountID, "text": text.String()}, err
 }

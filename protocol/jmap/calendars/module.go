@@ -103,13 +103,18 @@ type session struct {
 	home    *calservice.Home
 	tx      *calservice.Tx     // nil if the call only reads
 	scratch *membudget.Scratch // for one event at a time
+	patches *membudget.Meter   // likewise
+}
+
+func patchMeter(c *jmapd.Call) *membudget.Meter {
+	return c.Memory().Meter("the changed instances of an event")
 }
 
 func userOf(c *jmapd.Call) calservice.User { return calservice.User{Account: c.User.Account} }
 
 func (s *service) open(c *jmapd.Call) (*session, error) {
 	home, err := s.Service.Open(c.View(), userOf(c))
-	return &session{service: s, call: c, home: home, scratch: new(c.Memory().Scratch())}, err
+	return &session{service: s, call: c, home: home, scratch: new(c.Memory().Scratch()), patches: patchMeter(c)}, err
 }
 
 func reading[A, R any](s *service, f func(*session, *A) (R, error)) jmapd.Method {
@@ -130,9 +135,10 @@ func (s *service) update(ctx context.Context, c *jmapd.Call, f func(*session) er
 	held := c.Memory().Held()
 	return s.Service.Update(ctx, userOf(c), func(tx *calservice.Tx) error {
 		c.Memory().Settle(held)
-		scratch := c.Memory().Scratch()
+		scratch, patches := c.Memory().Scratch(), patchMeter(c)
+		defer patches.Release()
 		defer scratch.Release()
-		return f(&session{service: s, call: c, home: tx.Home, tx: tx, scratch: &scratch})
+		return f(&session{service: s, call: c, home: tx.Home, tx: tx, scratch: &scratch, patches: patches})
 	})
 }
 
@@ -155,6 +161,7 @@ func (x *session) load(c *calservice.Calendar, e *calservice.Entry) (*jscalendar
 	if !budget.Spend(e.SizeBytes / 32) { // parsing is work, too
 		return nil, calendar.ErrTooComplex
 	}
+	x.patches.Release()
 	if err := x.scratch.Need(parsedFactor * int64(e.SizeBytes)); err != nil {
 		return nil, err
 	}
@@ -167,7 +174,9 @@ func (x *session) load(c *calservice.Calendar, e *calservice.Entry) (*jscalendar
 			item.Remove("SUMMARY")
 		}
 	}
-	return jscalendar.Open(o, budget), nil
+	s := jscalendar.Open(o, budget)
+	s.Memory = x.patches
+	return s, nil
 }
 
 // find returns the stored event behind an id. The error is store.ErrNotFound if the user sees none.

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/calendar/jscalendar"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -40,6 +41,8 @@ func parseEvents(ctx context.Context, c *jmapd.Call, args *parseArgs) (*parseRes
 	for _, id := range blobs.IDs {
 		events, err := parseBlob(ctx, c, id, blobs.Properties, budget)
 		switch {
+		case errors.Is(err, membudget.ErrTooLarge):
+			return nil, err
 		case errors.Is(err, store.ErrNotFound):
 			res.NotFound = append(res.NotFound, id)
 		case calservice.IsRefusal(err) || err == nil && events == nil:
@@ -62,13 +65,18 @@ func parseBlob(ctx context.Context, c *jmapd.Call, id string, properties []strin
 	if err != nil {
 		return nil, err
 	}
+	patches, output := patchMeter(c), c.Memory().Meter("the events of this file")
 	for _, root := range calendar.Split(roots...) {
 		o, err := calendar.NewObject(root)
 		if err != nil || o.Type != calendar.Event {
 			continue
 		}
 		s := jscalendar.Open(o, budget)
+		s.Memory = patches
 		event, span := s.Event(), s.Span(nil)
+		if err := budget.Err(); err != nil {
+			return nil, err
+		}
 		if method := roots[0].Keyword("METHOD"); method != "" {
 			event["method"] = strings.ToLower(method)
 		}
@@ -76,7 +84,8 @@ func parseBlob(ctx context.Context, c *jmapd.Call, id string, properties []strin
 			event["utcStart"], event["utcEnd"] = jmap.UTCDate(span.Start), jmap.UTCDate(span.End)
 		}
 		encoded, err := jmap.Marshal(pick(event, properties))
-		if err := cmp.Or(err, budget.Err(), c.Memory().Grow(3*int64(len(encoded)))); err != nil {
+		patches.Release()
+		if err := cmp.Or(err, output.Add(3*int64(len(encoded)))); err != nil {
 			return nil, err
 		}
 		events = append(events, encoded)

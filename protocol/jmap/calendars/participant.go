@@ -15,8 +15,8 @@ import (
 // isAddressOf reports whether a participant's calendarAddress belongs to an account.
 func (x *session) isAddressOf(participant jmap.Object, account store.AccountID) bool {
 	address, _ := participant["calendarAddress"].(string)
-	who, _ := x.home.Party((&calendar.Property{Value: address}).Email()) // Tx.Put reports a failed lookup
-	return store.AccountID(who.Account.GetId()) == account
+	owner := x.home.AccountOf((&calendar.Property{Value: address}).Email()) // Tx.Put reports a failed lookup
+	return store.AccountID(owner.GetId()) == account
 }
 
 // organize makes the owner of a calendar the organizer of an event that has participants and none,

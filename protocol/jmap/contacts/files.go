@@ -35,12 +35,13 @@ type parseResult struct {
 	Problem       *vcard.Problem  `json:"problem,omitempty"`
 }
 
-// parseMemory estimates what it takes to parse a file and to encode the result.
+// parseMemory estimates what it takes to parse a file.
 func parseMemory(fileBytes int64) int64 { return 3*fileBytes + min(100*fileBytes, 48<<20) }
 
 func parseFile(ctx context.Context, c *jmapd.Call, args *parseArgs) (*parseResult, error) {
 	res := &parseResult{AccountID: args.AccountID, List: []parsedContact{}}
-	raw, err := c.ReadBlob(ctx, args.BlobID, vcard.MaxBytes)
+	before := c.Memory().Held()
+	raw, err := c.LoadBlob(ctx, args.BlobID, vcard.MaxBytes)
 	if errors.Is(err, store.ErrTooLarge) {
 		res.Problem = &vcard.Problem{Code: "tooLarge"}
 		return res, nil
@@ -48,8 +49,9 @@ func parseFile(ctx context.Context, c *jmapd.Call, args *parseArgs) (*parseResul
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, jmap.InvalidArguments("blob %.80q not found", args.BlobID)
 	}
+	parsing := c.Memory().Scratch()
 	if err == nil {
-		err = c.Memory().Grow(parseMemory(int64(len(raw))))
+		err = parsing.Need(parseMemory(int64(len(raw))))
 	}
 	if err != nil {
 		return nil, err
@@ -57,6 +59,10 @@ func parseFile(ctx context.Context, c *jmapd.Call, args *parseArgs) (*parseResul
 	file, err := vcard.Read(raw)
 	if errors.As(err, &res.Problem) {
 		return res, nil
+	}
+	// What the lease holds for the text and for parsing it is now free for the result.
+	if err := c.Memory().Meter("the contacts of this file").Add(max(0, before+file.MemoryBytes()-c.Memory().Held())); err != nil {
+		return nil, err
 	}
 	for _, card := range file.Cards {
 		res.List = append(res.List, parsedContact{Card: card, Groups: card.Groups})
@@ -87,6 +93,7 @@ func exportFile(ctx context.Context, c *jmapd.Call, args *exportArgs) (jmap.Obje
 	if err != nil {
 		return nil, err
 	}
+	output := c.Memory().Meter("the exported contacts")
 	s, omittedPhotos := &sides{view: c.View(), account: c.Account}, 0
 	err = cardType().Each(ctx, s.view, c.Account, func(stored jmap.Object) error {
 		if stored["kind"] == "group" || args.Group != "" && !selected[text(stored["uid"])] {
@@ -110,7 +117,7 @@ func exportFile(ctx context.Context, c *jmapd.Call, args *exportArgs) (jmap.Obje
 			}
 		}
 		file = appendCard(file, card)
-		return c.Memory().Grow(4 * int64(len(file)-before)) // as bytes, as a string, and in JSON
+		return output.Add(4 * int64(len(file)-before)) // as bytes, as a string, and in JSON
 	})
 	return jmap.Object{"accountId": args.AccountID, "text": string(file), "omittedPhotos": omittedPhotos}, err
 }

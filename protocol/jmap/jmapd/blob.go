@@ -103,6 +103,15 @@ const parsedFactor = 100
 // ReadBlob is OpenBlob for what must be in memory. store.ErrTooLarge: it has more than maxBytes.
 // Until the call ends, it reserves the memory for the blob, and for parsing one blob at a time.
 func (c *Call) ReadBlob(ctx context.Context, id string, maxBytes int64) ([]byte, error) {
+	content, err := c.LoadBlob(ctx, id, maxBytes)
+	if err != nil {
+		return nil, err
+	}
+	return content, c.parsing.Need(parsedFactor * int64(len(content)))
+}
+
+// LoadBlob is ReadBlob for a caller that reserves the memory for parsing.
+func (c *Call) LoadBlob(ctx context.Context, id string, maxBytes int64) ([]byte, error) {
 	r, err := c.OpenBlob(ctx, id)
 	if err != nil {
 		return nil, err
@@ -116,7 +125,7 @@ func (c *Call) ReadBlob(ctx context.Context, id string, maxBytes int64) ([]byte,
 		c.memory.Shrink(int64(len(content)))
 		return nil, blobTooLarge(maxBytes)
 	}
-	return content, c.parsing.Need(parsedFactor * int64(len(content)))
+	return content, nil
 }
 
 func blobTooLarge(maxBytes int64) error {

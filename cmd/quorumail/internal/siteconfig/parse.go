@@ -103,7 +103,7 @@ func (f *File) parseObject(k *kind, n *yaml.Node) {
 			f.problems.add(n.Line, "%s needs the key %q", o, fd.name)
 		}
 	}
-	o.invalid = len(f.problems) > problemsBefore
+	o.invalid = len(f.problems) > min(problemsBefore, maxProblems)
 	f.addOnce(o.complete())
 }
 

@@ -26,8 +26,15 @@ func (ps Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
+// maxProblems bounds the list, because each use of an anchor repeats the anchor's problems.
+const maxProblems = 10_000
+
 func (ps *Problems) add(line int, format string, args ...any) {
-	*ps = append(*ps, Problem{line, fmt.Sprintf(format, args...)})
+	if len(*ps) < maxProblems {
+		*ps = append(*ps, Problem{line, fmt.Sprintf(format, args...)})
+	} else if len(*ps) == maxProblems {
+		*ps = append(*ps, Problem{0, "there are too many errors to list them all"})
+	}
 }
 
 func (ps Problems) err() error {

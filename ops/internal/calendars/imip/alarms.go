@@ -118,7 +118,9 @@ func (p *plan) addEvent(home *calservice.Home, c *calservice.Calendar, e *calser
 }
 
 func alertFor(eventID string, series *jscalendar.Series, in calendar.Instance, a alarm) push.Alert {
-	alert := push.Alert{EventID: eventID, UID: series.Object.UID, AlertID: a.id, Title: oneLine(in.Item.Text("SUMMARY")), Start: in.Start}
+	// The plan keeps the alert, and a substring would keep the whole text of the event.
+	alert := push.Alert{EventID: eventID, UID: series.Object.UID, AlertID: strings.Clone(a.id),
+		Title: strings.Clone(oneLine(in.Item.Text("SUMMARY"))), Start: in.Start}
 	if !in.ID.IsZero() {
 		alert.RecurrenceID = jscalendar.FormatLocal(series.RecurrenceID(in.ID))
 	}
