@@ -9,7 +9,6 @@ var exceptions = []struct{ rule, path, text, reason string }{
 	{"imports", "store/state/", "store/durable", "a restored checkpoint is put in place by a CURRENT file, which must be durable"},
 	{"composer", "jepsen/", "", "the fault harness shares no code with the server"},
 	{"composer", "ops/bench/", "", "the load generator imitates other programs' mail"},
-	{"composer", "queue/remote/", "", "it converts messages that others composed"},
 	{"composer", "ops/drill/probe.go", "Subject", "this format reads a probe"},
 	{"composer", "protocol/mime/unwraptnef.go", "", "IMAP clients have cached these bytes, so they must not change"},
 	{"composer", "ops/moving/folders/readpst.go", "", "a repeated import recognises a message by its bytes, so they must not change"},

@@ -2,8 +2,9 @@ package remote
 
 import (
 	"bufio"
-	"encoding/base64"
 	"io"
+
+	"github.com/quorumail/quorumail/internal/compose"
 )
 
 // encodedLine is the longest line of an encoded body (RFC 2045 §6.7, §6.8).
@@ -12,44 +13,13 @@ const encodedLine = 76
 // encode writes r in quoted-printable or base64.
 func encode(w *bufio.Writer, encoding string, r io.Reader) error {
 	if encoding == "base64" {
-		return encodeBase64(w, r)
+		return compose.Transfer(w, compose.Base64, r)
 	}
 	q := &qpWriter{w: w}
 	if _, err := io.Copy(q, r); err != nil {
 		return err
 	}
 	return q.close()
-}
-
-func encodeBase64(w *bufio.Writer, r io.Reader) error {
-	e := base64.NewEncoder(base64.StdEncoding, &lineBreaker{w: w})
-	if _, err := io.Copy(e, r); err != nil {
-		return err
-	}
-	return e.Close()
-}
-
-// lineBreaker breaks what is written into lines. The last has no end: what follows a body brings it.
-type lineBreaker struct {
-	w      *bufio.Writer
-	column int
-}
-
-func (l *lineBreaker) Write(p []byte) (int, error) {
-	n := len(p)
-	for len(p) > 0 {
-		if l.column == encodedLine {
-			l.w.WriteString("\r\n")
-			l.column = 0
-		}
-		k := min(len(p), encodedLine-l.column)
-		if _, err := l.w.Write(p[:k]); err != nil {
-			return 0, err
-		}
-		l.column += k
-		p = p[k:]
-	}
-	return n, nil
 }
 
 // qpWriter encodes text (RFC 2045 §6.7): CRLF is a line end, any other byte comes back as it was.

@@ -1,9 +1,11 @@
 package remote
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -47,9 +49,7 @@ func fieldInASCII(f mime.Field) ([]byte, error) {
 		"arc-seal", "arc-message-signature", "arc-authentication-results":
 		return escaped(f.Raw), nil
 	}
-	w := newField(f.Name)
-	w.words(mime.DecodeHeader(f.Value()))
-	return w.finishField(), nil
+	return []byte(compose.Text(f.Name, mime.DecodeHeader(f.Value()))), nil
 }
 
 // escaped is a field for programs, with bytes above 127 as they stand in quoted-printable. What was equal stays so: answers still find the message that they
@@ -72,55 +72,39 @@ func addressesInASCII(f mime.Field) ([]byte, error) {
 	if len(list) >= mime.MaxAddresses {
 		return nil, fmt.Errorf("%w: the %s header field has too many addresses", errConvert, f.Name)
 	}
-	w := newField(f.Name)
+	var w strings.Builder
 	first := true // of the list, or of a group
 	for _, a := range list {
 		if !first && a.Kind != mime.GroupEnd {
-			w.add(",")
+			w.WriteString(",")
 		}
 		first = a.Kind == mime.GroupStart
 		switch a.Kind {
 		case mime.GroupStart:
-			w.phrase(a.Mailbox)
-			w.add(":")
+			w.WriteString(" " + compose.Phrase(mime.DecodeHeader(a.Mailbox)) + " :") // RFC 2047 §5: a space follows an encoded word
 		case mime.GroupEnd:
-			w.add(";")
+			w.WriteString(";")
 		default:
-			if !w.mailbox(a) {
+			text, ok := mailboxInASCII(a)
+			if !ok {
 				return nil, &utf8Error{f.Name}
 			}
+			w.WriteString(" " + text)
 		}
 	}
-	return w.finishField(), nil
+	return []byte(cmp.Or(compose.Field(f.Name, w.String()), f.Name+":\r\n")), nil
 }
 
-// phrase writes a display name.
-func (f *fieldWriter) phrase(name string) {
-	switch name = mime.DecodeHeader(name); {
-	case name == "":
-	case plaintext.IsPrintableASCII(name):
-		f.ascii(plaintext.Quote(name))
-	default:
-		f.words(name)
-	}
-}
-
-// mailbox writes an address with its name; false: it has no form in ASCII.
-func (f *fieldWriter) mailbox(a mime.Address) bool {
+// mailboxInASCII returns an address with its name, or false if it has no form in ASCII.
+func mailboxInASCII(a mime.Address) (string, bool) {
 	if a.Host == "" { // words without an address
-		f.phrase(strings.TrimSpace(a.Name + " " + a.Mailbox))
-		return true
+		return compose.Phrase(mime.DecodeHeader(a.Name + " " + a.Mailbox)), true
 	}
 	text := smtp.Quote(a.Mailbox) + "@" + a.Host
 	if read, err := smtp.ParseAddress(text); err == nil {
 		text = read.Wire(false)
 	}
-	if !plaintext.IsPrintableASCII(text) {
-		return false
-	}
-	f.phrase(a.Name)
-	f.ascii("<" + text + ">")
-	return true
+	return compose.Mailbox(mime.DecodeHeader(a.Name), text), plaintext.IsPrintableASCII(text)
 }
 
 // parametersInASCII writes a field with parameters anew (RFC 2045 §5.1, RFC 2183 §2).
@@ -130,49 +114,17 @@ func parametersInASCII(f mime.Field) ([]byte, error) {
 	if !plaintext.IsPrintableASCII(value) {
 		return nil, unreadable
 	}
-	w := newField(f.Name)
-	w.ascii(value)
+	var w strings.Builder
+	w.WriteString(value)
 	for _, p := range params {
-		w.add(";")
 		switch {
 		case plaintext.IsPrintableASCII(p.Name + p.Value):
-			w.ascii(p.Name + "=" + plaintext.Quote(p.Value))
+			w.WriteString("; " + p.Name + "=" + plaintext.Quote(p.Value))
 		case p.Name == "boundary" || !plaintext.IsPrintableASCII(p.Name): // it must be the same where the parts begin
 			return nil, unreadable
 		default:
-			w.extended(p)
+			w.WriteString(compose.Param(p.Name, p.Value))
 		}
 	}
-	return w.finishField(), nil
-}
-
-// extended writes a parameter beyond ASCII, in pieces if it is long (RFC 2231 §3, §4).
-func (f *fieldWriter) extended(p mime.Param) {
-	const piece = 20 // characters, or rather bytes: each may take three
-	if len(p.Value) <= piece {
-		f.ascii(p.Name + "*=utf-8''" + percent(p.Value))
-		return
-	}
-	charset := "utf-8''"
-	for i, rest := 0, p.Value; rest != ""; i++ {
-		n := len(plaintext.Truncate(rest, piece))
-		if i > 0 {
-			f.add(";")
-		}
-		f.ascii(fmt.Sprintf("%s*%d*=%s%s", p.Name, i, charset, percent(rest[:n])))
-		charset, rest = "", rest[n:]
-	}
-}
-
-// percent writes all but letters, digits and what is harmless in names as RFC 2231 §4.1 has it.
-func percent(s string) string {
-	var b strings.Builder
-	for _, c := range []byte(s) {
-		if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '.' || c == '-' || c == '_' {
-			b.WriteByte(c)
-		} else {
-			fmt.Fprintf(&b, "%%%02X", c)
-		}
-	}
-	return b.String()
+	return []byte(cmp.Or(compose.Field(f.Name, w.String()), f.Name+":\r\n")), nil
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -17,11 +18,11 @@ func (p *plan) rewrite(s *segment) []byte {
 		if s.encoding == "" || !strings.EqualFold(f.Name, "Content-Transfer-Encoding") {
 			out = append(out, f.Raw...)
 		} else if !labelled { // the first counts, and further ones go
-			out, labelled = append(out, encodingField(s.encoding)...), true
+			out, labelled = append(out, compose.Content("", s.encoding)...), true
 		}
 	}
 	if !labelled {
-		out = append(ended(out), encodingField(s.encoding)...)
+		out = append(ended(out), compose.Content("", s.encoding)...)
 	}
 	if s.encoding == "quoted-printable" || s.encoding == "base64" {
 		out = append(out, p.added(s, fields)...)
@@ -32,8 +33,6 @@ func (p *plan) rewrite(s *segment) []byte {
 	}
 	return out
 }
-
-func encodingField(encoding string) string { return "Content-Transfer-Encoding: " + encoding + "\r\n" }
 
 // ended completes a last line without end.
 func ended(b []byte) []byte {
@@ -46,10 +45,10 @@ func ended(b []byte) []byte {
 // added are the fields without which the label would mean nothing: in a message that knew nothing of MIME. RFC 1428 §3 names the charset.
 func (p *plan) added(s *segment, fields mime.Header) (out string) {
 	if body := p.bodies[s.part]; body != nil && body.facts.eightBit && fields.Get("Content-Type") == "" && s.part.Type == "text" {
-		out += "Content-Type: text/plain; charset=unknown-8bit\r\n"
+		out += compose.Content("text/plain; charset=unknown-8bit", "")
 	}
 	if s.root && fields.Get("MIME-Version") == "" {
-		out += "MIME-Version: 1.0\r\n"
+		out += compose.Version
 	}
 	return out
 }
