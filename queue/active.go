@@ -31,10 +31,11 @@ type activeEntry struct {
 
 // Destinations within: those of the Sender begin with no space.
 const (
-	destIn     = " in"
-	destLocal  = " local"
-	destNotice = " notice"
-	destList   = " list"
+	destIn      = " in"
+	destLocal   = " local"
+	destNotice  = " notice"
+	destList    = " list"
+	destBlocked = " blocked"
 )
 
 // isRemote tells whether a destination is one of the Sender's.
@@ -47,6 +48,8 @@ func destOf(e *storepb.QueueEntry, now time.Time, elsewhere func(domain string) 
 		return destNotice
 	case store.Queue(e.Queue) == store.QueueIn:
 		return destIn
+	case IsBlocked(e):
+		return destBlocked
 	case store.Queue(e.Queue) == store.QueueLocal:
 		return destLocal
 	case waitsForList(e):

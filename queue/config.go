@@ -138,12 +138,14 @@ type Config struct {
 	Store    Store
 	Sender   Sender
 	Resolver Resolver
-	Judge    Judge // nil: nothing is checked here
-	Rules    Rules // nil: nobody has rules
-	Gate     Gate  // nil: all remote recipients are tried
-	Lists    Lists // nil: mail to a mailing list waits
-	Cluster  Cluster
-	Notices  NoticeWriter
+	// Members returns the check of a message's final recipients. It may be nil, or return nil.
+	Members func(context.Context, *Message) MemberCheck
+	Judge   Judge // nil: nothing is checked here
+	Rules   Rules // nil: nobody has rules
+	Gate    Gate  // nil: all remote recipients are tried
+	Lists   Lists // nil: mail to a mailing list waits
+	Cluster Cluster
+	Notices NoticeWriter
 	// Scheduled is asked before scheduled mail leaves. Nil: only the suspension or removal of its
 	// sender holds it, and nobody is notified.
 	Scheduled ScheduledSenders

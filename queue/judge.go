@@ -146,9 +146,9 @@ func (m *Manager) routeAll(ctx, writing context.Context, msg *Message, items []*
 		}
 	}
 	var failed error
-	decisions := m.newDecider(ctx, msg)
+	decisions, members := m.newDecider(ctx, msg), m.memberCheck(ctx, msg)
 	for _, it := range items {
-		if err := m.route(ctx, writing, msg, it, v, decisions); err != nil {
+		if err := m.route(ctx, writing, msg, it, v, decisions, members); err != nil {
 			failed = err // the others need not wait for it
 		}
 	}
@@ -163,7 +163,7 @@ func (m *Manager) deferAll(writing context.Context, items []*activeEntry, reason
 }
 
 // route finds out where a recipient of the queue "in" goes.
-func (m *Manager) route(ctx, writing context.Context, msg *Message, it *activeEntry, v Verdict, decisions decider) error {
+func (m *Manager) route(ctx, writing context.Context, msg *Message, it *activeEntry, v Verdict, decisions decider, members MemberCheck) error {
 	op := &storepb.QueueRoute{Ref: refOf(it.entry), Checks: clip(v.Reason, 900), Hold: v.Hold}
 	if !v.Hold {
 		junk := &junkPolicy{decider: decisions, junk: it.entry.Junk}
@@ -183,8 +183,8 @@ func (m *Manager) route(ctx, writing context.Context, msg *Message, it *activeEn
 			}
 		}
 		op.Targets, op.Entries, op.Checks = targets, entries, clip(junk.reason(v.Reason), 900)
-		if reason, err := m.dropRefusing(msg, op); err != nil {
-			return err
+		if reason, err := m.screenMembers(msg, members, it.entry.Address, op); err != nil {
+			return m.deferAll(writing, []*activeEntry{it}, i18n.Stored("delivery.filtering-failed", "filtering failed: %s", err.Error()))
 		} else if reason != "" {
 			return m.failRefused(writing, it, reason)
 		}

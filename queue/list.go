@@ -75,10 +75,11 @@ func (m *Manager) askLists(ctx context.Context, msg *Message, e *storepb.QueueEn
 		return nil, err
 	}
 	junk := &junkPolicy{decider: m.newDecider(ctx, msg)} // for the members who have blocked the author
+	members := m.memberCheck(ctx, msg)
 	return m.cfg.Lists.Process(ctx, msg, e, func(boxes []state.Recipient) (*storepb.QueueRoute, string, error) {
 		to := &storepb.QueueRoute{}
 		to.Targets, to.Entries = m.splitRecipients(junk.apply(boxes, m.cfg.Junk))
-		refusal, err := m.dropRefusing(msg, to)
+		refusal, err := m.screenMembers(msg, members, e.Address, to)
 		return to, refusal, err
 	})
 }

@@ -172,6 +172,8 @@ func (m *Manager) runKind(ctx contexts, j *job, end *jobResult) error {
 		return m.notify(ctx.working, ctx.writing, j.entries)
 	case destIn:
 		return m.judge(ctx.working, ctx.writing, j.entries)
+	case destBlocked:
+		return m.failBlocked(ctx.writing, j.entries)
 	case destList:
 		return m.processList(ctx.working, ctx.writing, j.entries[0])
 	case destLocal:

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/outbound"
 	"github.com/quorumail/quorumail/store"
 )
@@ -15,7 +16,7 @@ func resumeCommand() *cobra.Command {
 	c := withYes(withJSON(&cobra.Command{Use: "resume ADDRESS", Short: "Unblock an account that was blocked from sending", Args: cobra.ExactArgs(1),
 		Long: `Unblock an account that exceeded outbound.spam_per_hour or
 outbound.recipients_per_hour, and release or delete the mail that was held as a
-result.
+result. That includes posts to list members whom the account has added.
 
 If the account was compromised, first change its password and remove its app
 passwords.`,
@@ -38,6 +39,16 @@ func resume(cmd *cobra.Command, address string) error {
 	if err != nil {
 		return err
 	}
+	// These posts may be other people's, so only the reason names the account.
+	if a, err := smtp.ParseAddress(address); err == nil {
+		address = a.Canonical()
+	}
+	members := admin.QueueFilter{Held: true, Reason: outbound.MemberReason(address)}
+	copies, err := countQueue(cmd, members)
+	if err != nil {
+		return err
+	}
+	held.entries, held.messages = held.entries+copies.entries, held.messages+copies.messages
 	if remove {
 		act.Action = "delete"
 		if err := confirm(cmd, fmt.Sprintf("delete %s of %s", plural(held.messages, "held message", "held messages"), address)); err != nil {
@@ -53,5 +64,8 @@ func resume(cmd *cobra.Command, address string) error {
 	}
 	say(cmd, "%s may send again", address)
 	sum, err := actAll(cmd, act)
-	return errors.Join(err, sayActed(cmd, act.Action, sum))
+	act.Filter = members
+	more, moreErr := actAll(cmd, act)
+	sum.Done, sum.Gone, sum.Skipped = sum.Done+more.Done, sum.Gone+more.Gone, sum.Skipped+more.Skipped
+	return errors.Join(err, moreErr, sayActed(cmd, act.Action, sum))
 }

@@ -21,19 +21,25 @@ import (
 // A refusal is for ever, and what a catch-all takes is gone for its owner, so an address that this node's copy does not know exactly is looked
 // up again behind a read barrier: it may have been made at another node a moment ago.
 func (d *Directory) Resolve(ctx context.Context, address smtp.Address) ([]state.Recipient, error) {
+	x, err := d.Expand(ctx, address, nil)
+	return x.To, err
+}
+
+// Expand implements smtpd.Expander.
+func (d *Directory) Expand(ctx context.Context, address smtp.Address, groups state.Groups) (state.Expansion, error) {
 	known := false
-	list, err := d.resolve(func(f func(*state.View) error) error {
+	x, err := d.resolve(func(f func(*state.View) error) error {
 		return d.local(func(v *state.View) error {
 			err := f(v)
-			known = err == nil && exactly(v, address)
+			known = err == nil && (groups[address.Canonical()] != nil || exactly(v, address))
 			return err
 		})
-	}, address)
+	}, address, groups)
 	known = known && err == nil
 	if known || err != nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, smtpd.ErrNotLocal) {
-		return list, err
+		return x, err
 	}
-	return d.resolve(func(f func(*state.View) error) error { return d.read(ctx, f) }, address)
+	return d.resolve(func(f func(*state.View) error) error { return d.read(ctx, f) }, address, groups)
 }
 
 // notLocal is the error for a domain that is not of this site.
@@ -60,8 +66,8 @@ func exactly(v *state.View, address smtp.Address) bool {
 	return err == nil
 }
 
-func (d *Directory) resolve(read func(func(*state.View) error) error, address smtp.Address) ([]state.Recipient, error) {
-	var list []state.Recipient
+func (d *Directory) resolve(read func(func(*state.View) error) error, address smtp.Address, groups state.Groups) (state.Expansion, error) {
+	var x state.Expansion
 	err := read(func(v *state.View) error {
 		suspended, err := v.IsDomainSuspended(address.Domain)
 		switch {
@@ -73,23 +79,23 @@ func (d *Directory) resolve(read func(func(*state.View) error) error, address sm
 			return store.Errorf(store.ErrUnavailable, "resolve %s: the domain is suspended", address)
 		}
 		if srs.Is(address) && !exactly(v, address) { // before a catch-all takes it
-			list, err = d.returned(v, address)
+			x.To, err = d.returned(v, address)
 			// The old server of a split domain has return addresses of its own.
 			if split, _ := v.HasSplitDelivery(address.Domain); split && errors.Is(err, smtpd.ErrReturnForged) {
-				list, err = v.Resolve(address.Canonical())
+				x, err = v.Expand(address.Canonical(), groups)
 			}
 			return err
 		}
-		list, err = v.Resolve(address.Canonical())
+		x, err = v.Expand(address.Canonical(), groups)
 		if errors.Is(err, store.ErrNotFound) && isPostmaster(address) {
-			list, err = d.PostmasterIn(v) // RFC 5321 §4.5.1: every domain has one
+			x.To, err = d.PostmasterIn(v) // RFC 5321 §4.5.1: every domain has one
 		}
 		return err
 	})
-	if err == nil && len(list) == 0 {
+	if err == nil && len(x.To) == 0 {
 		err = store.Errorf(store.ErrNotFound, "resolve %s: the address has no recipients", address)
 	}
-	return list, err
+	return x, err
 }
 
 func isPostmaster(a smtp.Address) bool { return strings.EqualFold(a.Local, "postmaster") }

@@ -26,6 +26,8 @@ type filters struct {
 	auth        *senderAuth
 	spam        *spamFilter
 	auto        *autoTrainer
+	// checkRoutes is Flow.checkRoutes.
+	checkRoutes func(context.Context, *filter.Message, []smtpd.Route) (*filter.Verdict, bool)
 }
 
 // Filters returns the filter chain for SMTP sessions.

@@ -22,6 +22,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/sharedcount"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/approval"
 	"github.com/quorumail/quorumail/queue/filter"
@@ -43,19 +44,20 @@ import (
 
 // Config lists what a Flow depends on. All fields except Dial are required.
 type Config struct {
-	Node      *config.Config
-	ID        store.ServerID // of this node
-	Version   string         // of this binary
-	Replica   *replica.Replica
-	Directory *directory.Directory
-	Scripts   *scripts.Keeper
-	Sealer    *seal.Sealer
-	Cluster   queue.Cluster
-	Members   func() []string // the cluster addresses of all nodes
-	FrontEnds func() []admin.FrontEnd
-	Greylist  *greylist.List
-	Bulk      *bulk.Detector
-	Outbound  *sharedcount.Counter // counts for the outbound limits across all nodes
+	Node        *config.Config
+	ID          store.ServerID // of this node
+	Version     string         // of this binary
+	Replica     *replica.Replica
+	Directory   *directory.Directory
+	Scripts     *scripts.Keeper
+	Sealer      *seal.Sealer
+	Cluster     queue.Cluster
+	Members     func() []string // the cluster addresses of all nodes
+	FrontEnds   func() []admin.FrontEnd
+	Greylist    *greylist.List
+	Bulk        *bulk.Detector
+	Outbound    *sharedcount.Counter // counts for the outbound limits across all nodes
+	AccountRate smtpd.Rate           // as in smtpd.Config; nil: no limit
 	// WebURL and AuditList are lists.Config.WebURL and lists.Config.Audit.
 	WebURL    func() string
 	AuditList func(ctx context.Context, e lists.Event, do func() error) error
@@ -106,13 +108,13 @@ func New(cfg Config) *Flow {
 		Hint: i18n.Stored("scan.exemption-hint", "to exempt an authenticated sender, run: quorumail policy add --action allow-attachments --from DOMAIN")}
 	c.spam = newSpamFilter(&f.Config, f.SpamSite)
 	f.SpamSetup = &spamsetup.Service{Node: cfg.Node.Name, Settings: cfg.Directory, Filter: spamState{c.spam, c.scanners}}
-	c.outbound = f.newLimiter()
+	c.outbound, c.checkRoutes = f.newLimiter(), f.checkRoutes
 	c.auto = f.newAutoTrainer()
 	f.Approvals = f.newApprovals()
 	f.Lists = f.newLists()
 	f.Sorter = &rules.Sorter{Store: queueStore{cfg.Replica}, Scripts: cfg.Scripts, Directory: queueResolver{cfg.Directory}, Limiter: c.outbound, Restrictions: cfg.Restrictions,
 		Policy: c.policy, Letters: f.Letters(), Version: cfg.Version, Metrics: cfg.RulesMetrics, Logger: cfg.Logger, Scan: c.scan, Budget: cfg.Replica,
-		Zone: func() *time.Location { return config.SiteTimeZone.From(lookup) }}
+		Members: f.memberCheck, Zone: func() *time.Location { return config.SiteTimeZone.From(lookup) }}
 	return f
 }
 
@@ -139,7 +141,7 @@ func (f *Flow) Open(resolver *dns.Client) error {
 	f.refusals.Sender = &queue.Mail{Router: router, Client: f.client, Sign: f.sign, Return: f.Directory.ReturnAddress, Protect: f.protection(resolver).Protect,
 		MemberCopy: f.Lists.MemberCopy}
 	f.Queue, err = queue.New(queue.Config{Self: f.ID, Store: queueStore{f.Replica}, Sender: decisionSender{&f.refusals}, Gate: f.Restrictions, Lists: f.Lists,
-		Resolver: queueResolver{f.Directory}, Judge: &f.filters, SenderDecisions: f.senderDecisions, Cluster: f.Cluster,
+		Resolver: queueResolver{f.Directory}, Judge: &f.filters, Members: f.queuedMemberCheck, SenderDecisions: f.senderDecisions, Cluster: f.Cluster,
 		Notices: queue.Notices{Hostname: f.Node.Hostname, From: f.postmaster, Languages: f.languages, Zone: f.readersZone}, Policy: f.queuePolicy, Junk: f.Directory.Junk,
 		Scheduled: scheduledSenders{f}, Rules: f.Sorter, PerDestination: func() int { return config.QueuePerDestination.From(f.Directory.Lookup) }, Metrics: f.QueueMetrics, Logger: f.Logger})
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 
 func (f *Flow) newLists() *lists.Service {
 	return lists.New(lists.Config{Store: queueStore{f.Replica}, Site: listSite{f}, Approvals: f.Approvals, Letters: f.Letters(),
-		Postmaster: f.Directory.Postmaster, Key: f.Directory.ListKey, WebURL: f.WebURL, Audit: f.AuditList, Now: f.localNow})
+		Postmaster: f.Directory.Postmaster, Key: f.Directory.ListKey, WebURL: f.WebURL, Audit: f.AuditList, Limit: f.filters.outbound.LimitMembers, Now: f.localNow})
 }
 
 // listSite implements lists.Site.

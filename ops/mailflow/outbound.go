@@ -23,7 +23,7 @@ func (f *Flow) newLimiter() *outbound.Limiter {
 		return l
 	}
 	return &outbound.Limiter{Store: f.Replica, Counts: f.Outbound, Limits: limits, Local: f.local, Postmaster: f.Directory.Postmaster,
-		Letters: f.Letters(), Logger: f.Logger}
+		Rate: f.AccountRate, Letters: f.Letters(), Logger: f.Logger}
 }
 
 // Register adds the admin method that lets a stopped account send again.

@@ -33,6 +33,10 @@ func (c *filters) Check(ctx context.Context, m *smtpd.CheckedMessage) (smtpd.Ver
 	if m.TLS != nil {
 		fm.TLS, fm.Cipher = strings.ReplaceAll(tls.VersionName(m.TLS.Version), "TLS ", "TLSv"), tls.CipherSuiteName(m.TLS.CipherSuite)
 	}
+	refusal, perMember := c.checkRoutes(ctx, fm, m.Routes)
+	if refusal != nil {
+		return smtpd.Verdict{Action: smtpdActions[refusal.Action], Reply: refusal.Reply, Rules: refusal.Rules}, nil
+	}
 	decide := c.decide
 	if m.Trial {
 		decide = c.predict
@@ -45,7 +49,7 @@ func (c *filters) Check(ctx context.Context, m *smtpd.CheckedMessage) (smtpd.Ver
 		c.auto.noteSent(fm, v)
 	}
 	return smtpd.Verdict{Action: smtpdActions[v.Action], Headers: v.Headers, Changes: v.Changes, Reply: v.Reply, Rules: v.Rules, Notes: v.Notes,
-		Junk: v.Junk, JunkFor: v.JunkFor, Unchecked: v.Unchecked}, nil
+		Junk: v.Junk, JunkFor: v.JunkFor, Unchecked: v.Unchecked, PerMember: perMember}, nil
 }
 
 var smtpdActions = map[filter.Action]smtpd.Action{filter.Accept: smtpd.Accept, filter.Tag: smtpd.Tag, filter.Junk: smtpd.Junk, filter.Tempfail: smtpd.Tempfail,

@@ -30,7 +30,7 @@ func (n *node) newMailflow() (err error) {
 		Directory: n.directory, Scripts: n.scripts, Sealer: &n.keys.Sealer, Cluster: n.roster, Members: n.roster.Addresses,
 		WebURL: func() string { return n.site.Describe().Web }, AuditList: n.auditListEvent,
 		FrontEnds: n.gateway.List, Greylist: grey, Bulk: n.rates.Bulk, Outbound: n.rates.Outbound, QueueMetrics: n.meters.Queue,
-		Restrictions: n.restrictions, AuditDecision: n.auditDecision,
+		Restrictions: n.restrictions, AccountRate: n.rates.PerAccount(), AuditDecision: n.auditDecision,
 		RemoteMetrics: n.meters.Remote, RulesMetrics: n.meters.Rules, FilterMetrics: n.meters.Filter, Logger: n.log}))
 	n.connectApprovals()
 	return nil

@@ -16,7 +16,8 @@ type RuleSet struct {
 	dict  *dictionary
 	owner []int
 
-	aliases AliasDomains
+	aliases         AliasDomains
+	stopsRecipients bool
 }
 
 // WithAliasDomains returns a copy of the set in which a pattern also matches an address at an alias
@@ -98,7 +99,7 @@ func build(rules []*compiled) (*RuleSet, error) {
 }
 
 func newRuleSet(rules []*compiled, keywords []keyword) *RuleSet {
-	s := &RuleSet{rules: rules, dict: newDictionary(keywords)}
+	s := &RuleSet{rules: rules, dict: newDictionary(keywords), stopsRecipients: slices.ContainsFunc(rules, (*compiled).stopsRecipients)}
 	for i, c := range rules {
 		for _, x := range c.conditions {
 			if x.hasKeyword() {

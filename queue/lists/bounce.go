@@ -45,7 +45,7 @@ var addressReplies = []int{550, 551, 553}
 
 // Failed implements queue.Lists.
 func (s *Service) Failed(ctx context.Context, e *storepb.QueueEntry, o queue.Outcome) error {
-	if o.Status == unspecific && !(o.AtRcpt && slices.Contains(addressReplies, int(o.Code))) {
+	if o.Status == unspecific && !(o.AtRcpt && slices.Contains(addressReplies, int(o.Code))) || o.Code != 0 && blamesSender(o.Status, o.Reason) {
 		return nil
 	}
 	return s.countBounce(ctx, e.Original, idOf(keyOf(0, e.Address)), o.Status)
@@ -75,7 +75,9 @@ func (s *Service) readBounce(ctx context.Context, d decision, p *post) error {
 	}
 	action, status := actionField.FindSubmatch(text), statusField.FindSubmatch(text)
 	switch {
-	case status != nil && string(status[1]) == unspecific && quotesOtherReply(text):
+	case status != nil && string(status[1]) == unspecific && quotesOtherReply(text),
+		status != nil && blamesSender(string(status[1]), diagnosis(string(text))),
+		status == nil && blamesSender(unspecific, diagnosis(string(text))):
 		return nil
 	case action != nil && status != nil && strings.EqualFold(string(action[1]), "failed"):
 		return s.countBounce(ctx, d.list.Address, d.member, string(status[1]))

@@ -198,7 +198,7 @@ func (s *Service) CheckMessage(ctx context.Context, addresses []string, m *smtpd
 }
 
 func (s *Service) checkAll(ctx context.Context, addresses []string, p *post) (refusal error) {
-	for _, address := range addresses {
+	for _, address := range slices.Compact(slices.Sorted(slices.Values(addresses))) {
 		d, err := s.decide(ctx, address, p)
 		if err != nil || d.refusal == "" {
 			return err

@@ -23,7 +23,7 @@ import (
 var accepted = record.DeclareStrings("mailing-list-post", record.OfSite, record.Ledger|record.MergedWithMail).Expiring((maxLists + 1) * approval.DefaultWait)
 
 // Tables lists the tables of this package.
-var Tables = record.Tables{accepted, subscriptions, settings}
+var Tables = record.Tables{accepted, subscriptions, additions, settings}
 
 func acceptedKey(p *post, l List) string {
 	sum := sha256.Sum256([]byte(p.QueueId + " " + l.Address))
@@ -136,10 +136,13 @@ func (s *Service) accept(ctx context.Context, e *storepb.QueueEntry, p *post, l 
 
 // fanOut serves the subscribed members behind the entry's cursor. Other commands get their turn
 // between two batches.
-func (s *Service) fanOut(ctx context.Context, e *storepb.QueueEntry, split queue.Splitter) (*queue.ListOutcome, error) {
+func (s *Service) fanOut(ctx context.Context, msg *queue.Message, e *storepb.QueueEntry, split queue.Splitter) (*queue.ListOutcome, error) {
 	var members []Member
+	var added map[string]addition
 	err := s.read(ctx, func(v *state.View) (err error) {
-		members, err = MembersOf(v, e.Address)
+		if members, err = MembersOf(v, e.Address); err == nil {
+			added, err = additionsOf(v, e.Address)
+		}
 		return err
 	})
 	if errors.Is(err, store.ErrNotFound) {
@@ -160,6 +163,9 @@ func (s *Service) fanOut(ctx context.Context, e *storepb.QueueEntry, split queue
 		}
 		to, _, err := split(recipients) // members of other batches may accept the post
 		if err != nil {
+			return nil, err
+		}
+		if err := s.limit(ctx, msg, e.Address, added, to.Entries); err != nil {
 			return nil, err
 		}
 		op.Targets, op.Entries = to.Targets, to.Entries

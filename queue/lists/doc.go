@@ -21,10 +21,11 @@
 //
 //	mailing-list         Settings in JSON, by the group's address
 //	mailing-list-member  a Subscription in JSON, by the group's address and the member's id
+//	mailing-list-added   the owner who added an external member, by the group's address and the member's id
 //	mailing-list-post    empty and expiring, by a hash of a post's queue id and the list that took it, or
 //	                     whose refusal was reported
 //
-// All belong to the site. The first two are deleted with the group.
+// All belong to the site. The first three are deleted with the group.
 // Only a member who has left or bounced has
 // a Subscription, and those of former members are deleted when another one is written. Leaving does
 // not change the group, which may also carry rights and policies.

@@ -11,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/origin"
 	"github.com/quorumail/quorumail/queue/letter"
+	"github.com/quorumail/quorumail/queue/outbound"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
@@ -42,7 +43,7 @@ type Event struct {
 	Status       Status
 }
 
-// Config lists what a Service depends on. All fields are required.
+// Config lists what a Service depends on. All fields but Limit are required.
 type Config struct {
 	Store     Store
 	Site      Site
@@ -56,6 +57,8 @@ type Config struct {
 	WebURL func() string
 	// Audit calls do, and records the event in the audit log.
 	Audit func(ctx context.Context, e Event, do func() error) error
+	// Limit is outbound.Limiter.LimitMembers.
+	Limit func(context.Context, outbound.MemberCopies) error
 	Now   func() time.Time
 }
 
@@ -74,7 +77,7 @@ func New(cfg Config) *Service {
 // Process implements queue.Lists.
 func (s *Service) Process(ctx context.Context, m *queue.Message, e *storepb.QueueEntry, split queue.Splitter) (*queue.ListOutcome, error) {
 	if store.ListStage(e.ListStage) == store.ListFanOut {
-		return s.fanOut(ctx, e, split)
+		return s.fanOut(ctx, m, e, split)
 	}
 	p, err := s.readPost(ctx, m)
 	if err != nil {

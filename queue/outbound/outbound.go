@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/sharedcount"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
@@ -25,7 +26,7 @@ type Limits struct {
 	Recipients int // different addresses at other sites
 }
 
-// Limiter judges accounts by what they send. All fields are required.
+// Limiter judges accounts by what they send. All fields but Rate are required.
 type Limiter struct {
 	Store      Store
 	Counts     *sharedcount.Counter // with a window of an hour
@@ -34,6 +35,7 @@ type Limiter struct {
 	Postmaster func(context.Context) ([]state.Recipient, error)
 	Letters    *letter.Sender
 	Logger     *slog.Logger
+	Rate       smtpd.Rate // smtpd.Config.AccountRate, which counts by account id
 }
 
 // Reason is a part of the reason of each queue entry that a stop holds.
@@ -91,16 +93,24 @@ func (l *Limiter) count(s Stop, m *filter.Message, v filter.Verdict) (Cause, int
 		return "", 0
 	}
 	for _, r := range m.Recipients {
-		seen := s.counter("to " + r.Canonical())
-		if r.Domain == "" || l.Counts.Count(seen) > 0 || l.Local(r.Domain) {
-			continue
+		if !l.takeRecipient(s, "", r, limits.Recipients) {
+			return Recipients, limits.Recipients
 		}
-		if !l.Counts.Take(s.counter("recipients"), 1, limits.Recipients) {
-			return Recipients, limits.Recipients // and not seen: if the stop fails, the message exceeds the limit next time, too
-		}
-		l.Counts.Take(seen, 1, 1)
 	}
 	return "", 0
+}
+
+// takeRecipient counts an external address once an hour, and reports whether it is within the limit.
+func (l *Limiter) takeRecipient(s Stop, scope string, to smtp.Address, limit int) bool {
+	seen := s.counter(scope + "to " + to.Canonical())
+	if to.Domain == "" || l.Counts.Count(seen) > 0 || l.Local(to.Domain) {
+		return true
+	}
+	if !l.Counts.Take(s.counter(scope+"recipients"), 1, limit) {
+		return false // and not seen: if the stop fails, the message exceeds the limit next time, too
+	}
+	l.Counts.Take(seen, 1, 1)
+	return true
 }
 
 // spam tells whether a verdict speaks against the account. The site's own rules and absent checkers say nothing of who has its password.

@@ -19,7 +19,7 @@ import (
 )
 
 // stops is keyed by account id and belongs to the site, so that it can be listed. The record of a
-// resumed account is empty.
+// resumed account has only the time of that, or is empty.
 var stops = record.Declare[Stop]("outbound-stop", record.OfAccountInKey, record.Ledger).
 	Listed(record.Listing{Noun: "sending block", Only: "cause"}).Encoded(nil, func(raw []byte) (s Stop, err error) {
 	if len(raw) > 0 {
@@ -29,7 +29,7 @@ var stops = record.Declare[Stop]("outbound-stop", record.OfAccountInKey, record.
 })
 
 // Tables lists the tables of this package.
-var Tables = record.Tables{stops}
+var Tables = record.Tables{stops, notifications}
 
 // Cause is which limit an account exceeded.
 type Cause string
@@ -102,11 +102,7 @@ func (l *Limiter) Stopped() (list []Stop, failed error) {
 // stop writes the stop and tells of it, unless another session was first.
 func (l *Limiter) stop(ctx context.Context, s Stop) error {
 	s.Since = l.Letters.Now()
-	postmaster, err := l.Postmaster(ctx)
-	if err != nil {
-		l.Logger.Warn("failed to look up the postmaster", "pkg", "outbound", "err", err) // status tells him, too
-	}
-	err = l.Letters.SendWith(ctx, letter.Letter{To: append([]state.Recipient{{Account: s.account, Address: s.Address}}, postmaster...), Text: s.text},
+	err := l.Letters.SendWith(ctx, letter.Letter{To: l.notified(ctx, s), Text: s.text},
 		stops.Put(record.Site, s.key(), s).IfRevision(s.revision))
 	if errors.Is(err, store.ErrConflict) {
 		if now, _ := l.read(s.account); now.Cause != "" { // else it was resumed since, or that is not known
@@ -121,6 +117,15 @@ func (l *Limiter) stop(ctx context.Context, s Stop) error {
 		l.Logger.Error("failed to hold the queued mail of a blocked account", "pkg", "outbound", "account", s.Address, "err", err)
 	}
 	return nil
+}
+
+// notified returns the account and the postmaster.
+func (l *Limiter) notified(ctx context.Context, s Stop) []state.Recipient {
+	postmaster, err := l.Postmaster(ctx)
+	if err != nil {
+		l.Logger.Warn("failed to look up the postmaster", "pkg", "outbound", "err", err) // status tells him, too
+	}
+	return append([]state.Recipient{{Account: s.account, Address: s.Address}}, postmaster...)
 }
 
 // holdQueued holds what the account sent before its stop, and other sites have not taken yet.
@@ -177,6 +182,6 @@ func (l *Limiter) Resume(ctx context.Context, address smtp.Address) (stopped boo
 	if err != nil || s.Cause == "" {
 		return false, err
 	}
-	_, err = record.Commit(ctx, l.Store, stops.Undecoded().Expiring(forgetAfter).Put(record.Site, s.key(), ""))
+	_, err = record.Commit(ctx, l.Store, stops.Expiring(forgetAfter).Put(record.Site, s.key(), Stop{Since: l.Letters.Now()}))
 	return true, err
 }

@@ -37,3 +37,19 @@ Otherwise, remove the account's app passwords, and then run:
     quorumail account resume %[1]s --delete
 `, s.Address, s.Message()))(l)
 }
+
+// heldMembersText is the notification about copies that are held without a stop.
+func heldMembersText(list, account string) func(dsn.Language) (subject, body string) {
+	return letter.Localized(i18n.New("outbound.members-subject", "Posts to %s are held for some members", list),
+		i18n.New("outbound.members-body", `The external members whom %[1]s added to %[2]s exceed that account's hourly sending limit.
+
+Their copies are held in the queue, not lost. The other members get the posts, and the account is not blocked.
+
+For the administrator, to list the held copies:
+    quorumail queue list --held
+To send them:
+    quorumail account resume %[1]s --release
+To delete them:
+    quorumail account resume %[1]s --delete
+`, account, list))
+}

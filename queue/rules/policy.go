@@ -24,6 +24,9 @@ import (
 // no client to try again, so what the policy defers is held, too.
 func (r *run) checkPolicy(ctx context.Context, a sieve.Action, to []string, entries []*storepb.QueueEntry, content func() io.Reader) error {
 	v, err := r.verdict(ctx, a, to, content)
+	if err == nil && !blocks(v) {
+		err = r.checkMembers(ctx, a, to, entries, content)
+	}
 	by := decidedBy(v)
 	switch {
 	case ctx.Err() != nil:
@@ -61,6 +64,14 @@ func (r *run) mayWaitForScanner() bool {
 // verdict checks what an action sends. Content that a script wrote or edited is scanned. An
 // unedited forward was scanned on arrival, so it passes only the policy.
 func (r *run) verdict(ctx context.Context, a sieve.Action, to []string, content func() io.Reader) (filter.Verdict, error) {
+	m := r.outgoing(to, content)
+	if r.Scan == nil || a.Kind == sieve.Redirect && (a.Edits.None() || r.isArchiveCopy(a)) {
+		return r.Policy().Check(ctx, m)
+	}
+	return r.Scan(ctx, m)
+}
+
+func (r *run) outgoing(to []string, content func() io.Reader) *filter.Message {
 	m := &filter.Message{QueueID: r.message.QueueId, Account: r.owner.Id, Login: r.owner.Address, Direction: filter.Out,
 		Open: func() (io.ReadCloser, error) { return io.NopCloser(content()), nil }}
 	m.From, _ = smtp.ParseAddress(r.owner.Address)
@@ -68,10 +79,29 @@ func (r *run) verdict(ctx context.Context, a sieve.Action, to []string, content 
 		recipient, _ := smtp.ParseAddress(address) // entriesFor has read it
 		m.Recipients = append(m.Recipients, recipient)
 	}
-	if r.Scan == nil || a.Kind == sieve.Redirect && (a.Edits.None() || r.isArchiveCopy(a)) {
-		return r.Policy().Check(ctx, m)
+	return m
+}
+
+// checkMembers holds or blocks the entries of single recipients behind the addresses of an action.
+func (r *run) checkMembers(ctx context.Context, a sieve.Action, to []string, entries []*storepb.QueueEntry, content func() io.Reader) error {
+	if r.Members == nil {
+		return nil
 	}
-	return r.Scan(ctx, m)
+	check, named := r.Members(ctx, r.outgoing(to, content)), ""
+	if len(to) == 1 { // else an entry does not say which address led to it
+		named = to[0]
+	}
+	for _, e := range entries {
+		if check == nil {
+			break
+		}
+		if stopped, err := check.Mark(named, e); err != nil {
+			return err
+		} else if stopped && a.Kind == sieve.Redirect {
+			r.keepInstead(a)
+		}
+	}
+	return nil
 }
 
 // isArchiveCopy reports whether a redirect is the site's copy for an address that its script names.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
@@ -44,7 +45,7 @@ type Limiter interface {
 	Permits(ctx context.Context, account store.AccountID, to smtp.Address, answer bool) (bool, error)
 }
 
-// Sorter runs rules. All fields but Restrictions, Scan and Budget are required.
+// Sorter runs rules. All fields but Restrictions, Scan, Members and Budget are required.
 type Sorter struct {
 	Store     Store
 	Scripts   *scripts.Keeper
@@ -61,6 +62,9 @@ type Sorter struct {
 
 	// Restrictions may be nil.
 	Restrictions Restrictions
+
+	// Members returns the check of the final recipients of what a rule sends, or nil.
+	Members func(context.Context, *filter.Message) queue.MemberCheck
 
 	// Scan asks the policy, the attachment check and the scanners, as for a submission. Nil: only Policy is asked.
 	Scan func(context.Context, *filter.Message) (filter.Verdict, error)

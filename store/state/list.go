@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -48,9 +49,12 @@ func isList(r kv.Reader, address string) (bool, error) {
 
 // addList adds address as a recipient if list is a mailing list.
 func (r *resolver) addList(list, address string) (bool, error) {
+	if address != list && r.visit(address) {
+		return true, nil
+	}
 	found, err := isList(r.v, list)
 	if to := (Recipient{Address: address, Remote: true, List: true}); found && !slices.Contains(r.out, to) {
-		r.out = append(r.out, to)
+		r.out, r.group = append(r.out, to), cmp.Or(r.group, address)
 	}
 	return found, err
 }
@@ -66,7 +70,7 @@ func (v *View) ListMembers(address string) ([]Recipient, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.seen[address] = true
+	r.seen[address], r.group = true, address
 	for _, t := range group.Targets {
 		if err := r.resolve(t, ""); err != nil {
 			return nil, err

@@ -200,17 +200,8 @@ const maxRecipients = 1000
 // are cut. An address at an alias domain is resolved in the primary domain. With split delivery, an address that has not moved here yet is a remote recipient.
 // A mailing list is not expanded: see Recipient.List.
 func (v *View) Resolve(address string) ([]Recipient, error) {
-	r, err := v.newResolver(maxRecipients)
-	if err != nil {
-		return nil, err
-	}
-	if err := r.resolve(address, ""); err != nil {
-		return nil, err
-	}
-	if len(r.out) == 0 {
-		return nil, fmt.Errorf("%s: %w", address, store.ErrNotFound)
-	}
-	return r.out, nil
+	x, err := v.Expand(address, nil)
+	return x.To, err
 }
 
 func (v *View) newResolver(limit int) (*resolver, error) {
@@ -228,6 +219,9 @@ type resolver struct {
 	seen      map[string]bool
 	have      map[store.AccountID]bool
 	out       []Recipient
+	known     Groups
+	group     string // see Expansion
+	names     []string
 }
 
 func (r *resolver) resolve(address, detail string) error {
@@ -256,7 +250,11 @@ func (r *resolver) resolve(address, detail string) error {
 		return err
 	}
 	if list, service, _ := store.CutListService(address); service != "" {
-		if found, err := r.addList(list, address); err != nil || found {
+		name := address
+		if service == store.ListOwner { // it takes no token, so any token is just another spelling
+			name = strings.TrimSuffix(list, "@"+d.Name) + "+" + service + "@" + d.Name
+		}
+		if found, err := r.addList(list, name); err != nil || found {
 			return err
 		}
 	}
@@ -295,6 +293,9 @@ func (r *resolver) addAccount(a *storepb.Account, detail string) error {
 }
 
 func (r *resolver) exact(address, detail string) (bool, error) {
+	if r.visit(address) {
+		return true, nil
+	}
 	a, err := r.v.AccountByAddress(address)
 	if err == nil {
 		return true, r.addAccount(a, detail)
@@ -311,6 +312,9 @@ func (r *resolver) exact(address, detail string) (bool, error) {
 	}
 	if err != nil {
 		return false, err
+	}
+	if len(alias.Targets) > 1 {
+		r.group = cmp.Or(r.group, address)
 	}
 	for _, t := range alias.Targets {
 		if err := r.resolve(t, detail); err != nil {

@@ -31,6 +31,7 @@ type CheckedMessage struct {
 	TLS        *tls.ConnectionState // nil: in clear
 	From       smtp.Address
 	Recipients []smtp.Address // as the client named them
+	Routes     []Route        // the final recipients behind them, with each group once
 	Account    store.AccountID
 	Login      string // the account's address
 	Submitted  bool   // by a user who logged in, or a client of a trusted network; else it comes from a stranger
@@ -64,6 +65,10 @@ type Verdict struct {
 
 	Junk      bool // Hold: on its release it goes into the folders for unwanted mail
 	Unchecked bool // Hold: a checker was away, so on its release it is judged anew
+
+	// PerMember reports that a rule stops some of the final recipients. One reply cannot say that, so
+	// the queue routes the message.
+	PerMember bool
 
 	// JunkFor overrides Accept, Tag and Junk for single accounts: true is Junk, false is not.
 	JunkFor map[store.AccountID]bool
@@ -156,8 +161,11 @@ func (s *intake) judge(m *incoming) (end func(), err error) {
 
 func (s *intake) checked(m *incoming) *CheckedMessage {
 	c := &CheckedMessage{QueueID: m.t.queueID, Client: s.remote, Helo: s.helo, TLS: s.tls, From: m.t.from, Account: s.who.Account, Login: s.who.Address, Submitted: s.mayRelay(), Trial: s.isTrial}
+	for _, to := range m.t.spellings {
+		c.Recipients = append(c.Recipients, to.address)
+	}
 	for _, r := range m.t.recipients {
-		c.Recipients = append(c.Recipients, r.address)
+		c.Routes = append(c.Routes, Route{r.named(), r.boxes})
 	}
 	return c
 }
@@ -171,7 +179,7 @@ func (s *intake) countVerdict(word string) {
 // obey does what the verdict says; an error is the refusal.
 func (s *intake) obey(m *incoming, v Verdict) error {
 	s.countVerdict(v.Action.word())
-	m.checks, m.junkFor = v.said(), v.JunkFor
+	m.checks, m.junkFor, m.perMember = v.said(), v.JunkFor, v.PerMember
 	m.t.checks = m.checks
 	if m.checks != "" {
 		s.log.Info("message filtered", "msg", m.t.queueID, "verdict", v.withReasons(v.Action.word()))

@@ -38,7 +38,8 @@ func (s *session) LMTPData(_ io.Reader, status gosmtp.StatusCollector) error {
 	if err != nil {
 		return replyTo(err) // for every recipient
 	}
-	for _, rcpt := range t.recipients {
+	for _, to := range t.spellings {
+		rcpt := t.spelled(to)
 		answer := reply(250, 2, 6, 0, placed.said(rcpt))
 		if err := placed.of(rcpt); err != nil {
 			answer = replyTo(err)

@@ -120,8 +120,9 @@ func (s *Server) Submit(ctx context.Context, r *Request) (refusal *Refusal) {
 
 // hold has a judged message sorted at its release, so that it meets the directory, the quotas and the recipients' rules as they are then.
 // A delegate's message takes the same way without a delay, because the queue files its sent copy.
+// So does a message with Verdict.PerMember.
 func (m *incoming) hold() {
-	if r := m.t.direct; r != nil && r.Hold > 0 || m.copyOwner != 0 {
+	if r := m.t.direct; r != nil && r.Hold > 0 || m.copyOwner != 0 || m.perMember {
 		m.passed, m.later = !m.later, true
 	}
 }
@@ -141,7 +142,8 @@ func (m *incoming) record(msg *storepb.AddMessage) (err error) {
 			e.Reason = i18n.Stored("verdict.scheduled", "scheduled by the sender for %s", m.now.Add(r.Hold).Format(time.RFC3339))
 		}
 	}
-	for _, to := range m.t.recipients {
+	for _, given := range m.t.spellings {
+		to := m.t.recipients[given.recipient]
 		receipt.To = append(receipt.To, Route{to.named(), to.boxes})
 	}
 	msg.ResendKey, msg.HoldMs = nil, uint64(r.Hold.Milliseconds())

@@ -28,6 +28,10 @@ type transaction struct {
 	carried    int // bytes that they add to the message's command. Invariant: at most maxCarriedBytes.
 	boxes      int // behind all recipients together. Invariant: at most state.MaxTargets.
 
+	spellings []spelling
+	groups    state.Groups
+	answers   map[groupKey]groupAnswer
+
 	direct *Request        // what came without SMTP; else nil
 	probe  store.AccountID // that receives it, if it is a drill's probe; else 0
 	traps  int             // recipients that are spam traps; they are not in recipients
@@ -37,7 +41,7 @@ type transaction struct {
 
 func newTransaction(queueID string, opts *gosmtp.MailOptions) *transaction {
 	return &transaction{queueID: queueID, size: opts.Size, utf8: opts.UTF8, requireTLS: opts.RequireTLS,
-		ret: string(opts.Return), envid: opts.EnvelopeID}
+		ret: string(opts.Return), envid: opts.EnvelopeID, groups: state.Groups{}, answers: map[groupKey]groupAnswer{}}
 }
 
 // Bounds on parameters, decoded. RFC 3461 §4.2, §4.4.
@@ -157,8 +161,8 @@ func (s *intake) origin(m *incoming) *storepb.Origin {
 	if s.authed {
 		o.Account, o.AccountAddress = uint64(s.who.Account), s.who.Address
 	}
-	for _, r := range m.t.recipients {
-		o.Recipients = append(o.Recipients, r.named())
+	for _, to := range m.t.spellings {
+		o.Recipients = append(o.Recipients, m.t.spelled(to).named())
 	}
 	return o
 }

@@ -46,6 +46,7 @@ type incoming struct {
 
 	quarantined bool // it is held because it harms or deceives
 	unchecked   bool // it is held while a checker is away
+	perMember   bool // see Verdict.PerMember
 	passed      bool // it has passed the checks, and is in the queue "in" only until its release
 }
 

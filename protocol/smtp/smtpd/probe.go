@@ -39,6 +39,7 @@ func (t *transaction) probeRecipient(name string, path smtp.Address) error {
 	if len(t.recipients) > 0 || path.Canonical() != t.from.Canonical() {
 		return reply(550, 5, 7, 1, "A probe can only be sent to its own address")
 	}
+	t.spellings = []spelling{{name: name, address: path}}
 	t.recipients = []recipient{{name: name, address: path, notify: notifyNever,
 		boxes: []state.Recipient{{Address: state.DrillAddress, Account: t.probe}}}}
 	return nil

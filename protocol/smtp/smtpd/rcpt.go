@@ -41,7 +41,7 @@ func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpti
 	if t == nil {
 		return reply(503, 5, 5, 1, "Send MAIL first")
 	}
-	if len(t.recipients)+t.traps >= s.counts.Recipients {
+	if len(t.spellings)+t.traps >= s.counts.Recipients {
 		return errNoMore
 	}
 	if rate := s.srv.cfg.AccountRate; rate != nil && !s.isCounted && (s.authed || s.isLocal()) && !rate.Room(s.account(), len(t.recipients)+1) {
@@ -50,7 +50,7 @@ func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpti
 	if err := s.ready(); err != nil {
 		return err
 	}
-	boxes, err := s.resolve(path, t.utf8)
+	x, err := s.resolve(path, t.utf8)
 	if s.isTrap(path, err) {
 		t.traps++
 		return nil
@@ -58,29 +58,36 @@ func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpti
 	if err != nil {
 		return err
 	}
-	if len(boxes) == 0 {
+	r := recipient{name: name, address: path, boxes: x.To, notify: notifyBits(opts.Notify), orcpt: originalRecipient(opts)}
+	switch {
+	case len(r.boxes) == 0:
 		return store.ErrNotFound
+	case len(r.orcpt) > maxORCPTBytes || !utf8.ValidString(r.orcpt) || strings.ContainsFunc(r.orcpt, unicode.IsControl):
+		return reply(501, 5, 5, 4, "ORCPT is too long or not printable") // it goes on, into notices and onto screens
 	}
-	if boxes, err = s.restrict(t, boxes); err != nil {
+	return s.addSpelling(r, x.Group)
+}
+
+// admit checks the final recipients behind an address, and adds them to the transaction.
+func (s *intake) admit(r recipient) (err error) {
+	t := s.mail
+	if r.boxes, err = s.restrict(t, r.boxes); err != nil {
 		return err
 	}
-	if err := s.checkListRecipient(boxes); err != nil {
+	if err := s.checkListRecipient(r.boxes); err != nil {
 		return err
 	}
-	r := recipient{name: name, address: path, boxes: boxes, notify: notifyBits(opts.Notify), orcpt: originalRecipient(opts)}
 	if t.from.IsNull() && r.returns() {
 		r.notify = notifyNever // RFC 5321 §6.1: a bounce that does not arrive is told to nobody; many are for senders who were made up
 	}
 	carried := r.carried()
 	switch {
-	case len(r.orcpt) > maxORCPTBytes || !utf8.ValidString(r.orcpt) || strings.ContainsFunc(r.orcpt, unicode.IsControl):
-		return reply(501, 5, 5, 4, "ORCPT is too long or not printable") // it goes on, into notices and onto screens
 	case r.count() > state.MaxTargets || carried > maxCarriedBytes:
 		return errGroupSize
 	case t.boxes+r.count() > state.MaxTargets || t.carried+carried > maxCarriedBytes:
 		return errNoMore
 	}
-	if err := s.room(boxes, t.size); err != nil && !s.isTrial {
+	if err := s.room(r.boxes, t.size); err != nil && !s.isTrial {
 		return err
 	}
 	t.boxes += r.count()
@@ -89,29 +96,30 @@ func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpti
 	return nil
 }
 
-func (s *intake) resolve(path smtp.Address, utf8 bool) ([]state.Recipient, error) {
+func (s *intake) resolve(path smtp.Address, utf8 bool) (x state.Expansion, err error) {
 	if err := s.plain(utf8); err != nil {
-		return nil, err
+		return x, err
 	}
 	ctx, cancel := s.lookup()
 	defer cancel()
 	switch {
 	case path.IsNull():
-		return nil, reply(501, 5, 1, 3, "Recipient address required")
+		return x, reply(501, 5, 1, 3, "Recipient address required")
 	case path.Domain == "":
-		return s.srv.cfg.Resolver.Postmaster(ctx)
+		x.To, err = s.srv.cfg.Resolver.Postmaster(ctx)
+		return x, err
 	}
-	boxes, err := s.srv.cfg.Resolver.Resolve(ctx, path)
+	x, err = s.expand(ctx, path)
 	switch {
 	case errors.Is(err, ErrNotLocal) && s.mayRelay():
-		boxes, err = []state.Recipient{{Address: path.String(), Remote: true}}, nil
+		x.To, err = []state.Recipient{{Address: path.String(), Remote: true}}, nil
 	case errors.Is(err, store.ErrTooLarge):
-		return nil, errGroupSize
+		return x, errGroupSize
 	}
-	if err == nil && len(boxes) == 1 && boxes[0].Remote && !boxes[0].List {
-		err = s.elsewhere(ctx, boxes[0].Address)
+	if err == nil && len(x.To) == 1 && x.To[0].Remote && !x.To[0].List {
+		err = s.elsewhere(ctx, x.To[0].Address)
 	}
-	return boxes, err
+	return x, err
 }
 
 // mayRelay is whether this client's mail may go to other sites without an alias that says so.

@@ -118,7 +118,8 @@ func (s *intake) rejection(stage string, t *transaction, reply string) Rejection
 		return r
 	}
 	r.QueueID, r.MessageID, r.Checks = t.queueID, t.messageID, t.checks
-	for _, to := range t.recipients {
+	for _, given := range t.spellings {
+		to := t.spelled(given)
 		// RFC 2033 §4.2: each recipient of LMTP has a reply of its own, which the library begins with the address.
 		if s.srv.cfg.Mode == LMTP && strings.Contains(reply, " <"+to.name+"> ") {
 			r.Recipients = []string{to.named()}

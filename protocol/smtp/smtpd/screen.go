@@ -41,11 +41,11 @@ func (s *Server) Screen(ctx context.Context, r *Request) []Forecast {
 	in.mail = t
 	forecasts, accepted := make([]Forecast, len(r.To)), map[int]recipient{}
 	for i, to := range r.To {
-		before := len(t.recipients)
+		before := len(t.spellings)
 		if err := in.recipient("", to.Address, &to.Options); err != nil {
 			forecasts[i] = forecastOf(err)
-		} else if len(t.recipients) > before {
-			accepted[i] = t.recipients[before]
+		} else if len(t.spellings) > before {
+			accepted[i] = t.spelled(t.spellings[before])
 		}
 	}
 	if len(accepted) == 0 {
@@ -56,7 +56,7 @@ func (s *Server) Screen(ctx context.Context, r *Request) []Forecast {
 		switch {
 		case err != nil:
 			forecasts[i] = forecastOf(err)
-		case m.held:
+		case m.held, m.perMember && to.named() != to.boxes[0].Address: // only the queue knows whom the rule stops
 			forecasts[i] = WouldWait
 		case m.later:
 			forecasts[i] = WouldScanLater

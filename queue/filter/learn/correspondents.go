@@ -53,9 +53,10 @@ func (c correspondent) knownUntil(v *state.View) uint64 {
 func (s *Site) HasWritten(recipients []smtp.Address, to smtp.Address) bool {
 	v := s.store.View()
 	defer v.Close()
+	groups := state.Groups{}
 	for _, r := range recipients[:min(len(recipients), maxAsked)] {
-		members, _ := v.Resolve(r.Canonical()) // who is not found has written to nobody
-		for _, m := range members[:min(len(members), maxAsked)] {
+		x, _ := v.Expand(r.Canonical(), groups) // who is not found has written to nobody
+		for _, m := range x.To[:min(len(x.To), maxAsked)] {
 			if !m.Remote && newCorrespondent(m.Account, to).knownUntil(v) != 0 {
 				return true
 			}

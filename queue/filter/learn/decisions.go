@@ -19,12 +19,15 @@ func (s *Site) Decisions(recipients []smtp.Address, sender senders.Sender) sende
 	v := s.store.View()
 	defer v.Close()
 	var all []state.Recipient
+	groups, seen := state.Groups{}, map[string]bool{}
 	for _, r := range recipients {
-		members, err := v.Resolve(r.Canonical())
+		x, err := v.Expand(r.Canonical(), groups)
 		if err != nil { // it still counts as a recipient who has not allowed the sender
-			members = []state.Recipient{{Remote: true}}
+			x.To = []state.Recipient{{Remote: true}}
 		}
-		all = append(all, members...)
+		if x.Group == "" || !seen[x.Group] {
+			all, seen[x.Group] = append(all, x.To...), true
+		}
 	}
 	return senders.Lookup(v, sender, all)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/queue/filter/score"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/state"
 )
 
 const (
@@ -33,8 +34,9 @@ type deliveries struct {
 // Delivered implements score.Reputation.
 func (t *Table) Delivered(id score.Identity, addresses []smtp.Address) {
 	var to recipients
+	groups := state.Groups{}
 	for _, a := range addresses[:min(len(addresses), maxRecipients)] {
-		if account := t.accountOf(a); account != 0 {
+		if account := t.accountOf(a, groups); account != 0 {
 			to.add(account)
 		}
 	}
@@ -58,7 +60,7 @@ func (t *Table) Delivered(id score.Identity, addresses []smtp.Address) {
 
 // accountOf returns the account that gets an address's mail, so that a user with many addresses
 // counts once. A group counts as its first member, because one user can subscribe it to anything.
-func (t *Table) accountOf(a smtp.Address) uint64 {
+func (t *Table) accountOf(a smtp.Address, groups state.Groups) uint64 {
 	t.mu.Lock()
 	account, cached := t.pending.accounts[a]
 	t.mu.Unlock()
@@ -66,10 +68,10 @@ func (t *Table) accountOf(a smtp.Address) uint64 {
 		return account
 	}
 	v := t.store.View()
-	members, _ := v.Resolve(a.Canonical()) // after an error, the delivery is not counted
+	x, _ := v.Expand(a.Canonical(), groups) // after an error, the delivery is not counted
 	v.Close()
-	if len(members) > 0 && !members[0].Remote {
-		account = uint64(members[0].Account)
+	if len(x.To) > 0 && !x.To[0].Remote {
+		account = uint64(x.To[0].Account)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

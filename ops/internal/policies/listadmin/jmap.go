@@ -199,6 +199,9 @@ func (s *Service) changeOwnMembers(ctx context.Context, c *jmapd.Call, a *change
 	}
 	details := map[string]any{"add": a.Add, "remove": a.Remove, "resume": a.Resume}
 	return none, s.audited(ctx, c, "mailing-list.members", l, details, func() error {
+		if err := s.noteAdded(ctx, l, c.User.Account, a.Add); err != nil {
+			return err
+		}
 		return s.changeMembers(ctx, l, admin.MailingListMembersRequest{Add: a.Add, Remove: a.Remove, Resume: a.Resume})
 	})
 }

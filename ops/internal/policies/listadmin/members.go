@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/queue/lists"
@@ -114,10 +115,24 @@ func (s *Service) members(ctx context.Context, r admin.MailingListMembersRequest
 	if err == nil {
 		err = s.changeMembers(ctx, l, r)
 	}
+	if err == nil {
+		err = s.noteAdded(ctx, l, 0, r.Add)
+	}
 	if err != nil {
 		return none, err
 	}
 	return s.summary(ctx, l.Address)
+}
+
+// noteAdded is lists.NoteAdded for addresses as a user has typed them.
+func (s *Service) noteAdded(ctx context.Context, l lists.List, by store.AccountID, typed []string) (err error) {
+	addresses := make([]string, len(typed))
+	for i, text := range typed {
+		if addresses[i], err = canonical(text); err != nil {
+			return err
+		}
+	}
+	return lists.NoteAdded(ctx, s.Store, l.Address, by, time.Now(), addresses)
 }
 
 func (s *Service) changeMembers(ctx context.Context, l lists.List, r admin.MailingListMembersRequest) error {
