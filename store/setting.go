@@ -1,6 +1,7 @@
 package store
 
 import (
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -65,7 +66,8 @@ var sizeUnits = []struct {
 	bytes int64
 }{{"TiB", 1 << 40}, {"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"TB", 1e12}, {"GB", 1e9}, {"MB", 1e6}, {"KB", 1e3}, {"B", 1}}
 
-// ParseSize reads a whole number of bytes with a unit: "50MiB", "1 GB", "0".
+// ParseSize reads a stored size, which is a whole number with a unit: "50MiB", "1 GB", "0". Apply uses
+// it, so what it accepts must never change. What people type is read by input.Size.
 func ParseSize(s string) (bytes int64, err error) {
 	digits, unit := s, int64(1)
 	for _, u := range sizeUnits {
@@ -76,7 +78,7 @@ func ParseSize(s string) (bytes int64, err error) {
 	}
 	n, err := strconv.ParseUint(digits, 10, 63)
 	if err != nil || int64(n) > math.MaxInt64/unit {
-		return 0, i18n.Errorf(nil, "store.invalid-size", "%q is not a valid size: use a whole number with its unit, such as \"512KiB\", \"50MiB\" or \"1GiB\"", s)
+		return 0, fmt.Errorf("%q is not a valid size: use a whole number with its unit, such as \"512KiB\", \"50MiB\" or \"1GiB\"", s)
 	}
 	return int64(n) * unit, nil
 }

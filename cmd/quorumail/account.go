@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 )
@@ -74,6 +75,7 @@ func accountFlags(cmd *cobra.Command) {
 	cmd.Flags().String("quota", "default", "storage quota: a size such as 5GiB, \"none\" or \"default\"")
 	cmd.Flags().String("quota-messages", "default", "maximum number of messages: a number, \"none\" or \"default\"")
 	cmd.Flags().StringSlice("may-send-as", nil, "additional sender addresses that the account may use: addresses, \"@domain\" for a whole domain, or \"none\"; replaces the current list")
+	takeAddresses(cmd.Flags(), "may-send-as")
 	cmd.Flags().Bool("suspended", false, "block logins and keep new mail in the \"local\" queue")
 	withMustChange(cmd)
 }
@@ -93,7 +95,7 @@ func accountRequest(cmd *cobra.Command, address string) (r admin.AccountRequest,
 	if r.MaySendAs != nil && slices.Equal(*r.MaySendAs, []string{"none"}) {
 		r.MaySendAs = &[]string{}
 	}
-	if r.QuotaBytes, err = quotaFlag(cmd, "quota", store.ParseSize); err != nil {
+	if r.QuotaBytes, err = quotaFlag(cmd, "quota", input.Size); err != nil {
 		return r, err
 	}
 	r.QuotaMessages, err = quotaFlag(cmd, "quota-messages", func(s string) (int64, error) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/store"
 )
 
 func bulkCommand() *cobra.Command {
@@ -30,7 +30,7 @@ The command exits with status 1 if the action failed for any account.`,
 
 func runBulk(cmd *cobra.Command, args []string) (err error) {
 	r := admin.BulkRequest{Action: args[0], Addresses: args[1:]}
-	if r.QuotaBytes, err = quotaFlag(cmd, "quota", store.ParseSize); err != nil {
+	if r.QuotaBytes, err = quotaFlag(cmd, "quota", input.Size); err != nil {
 		return err
 	}
 	if r.Action == admin.BulkRemove {

@@ -32,6 +32,7 @@ func aliasCommand(kind string) *cobra.Command {
 		}}
 	set.Flags().StringSlice("add", nil, "add this target and keep the others")
 	set.Flags().StringSlice("remove", nil, "remove this target and keep the others")
+	takeAddresses(set.Flags(), "add", "remove")
 	for _, cmd := range []*cobra.Command{add, set} {
 		cmd.Flags().String("description", "", "free-text description")
 	}
@@ -60,7 +61,7 @@ func aliasCommand(kind string) *cobra.Command {
 
 func changeAlias(method, done string) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		r := admin.AliasRequest{Address: args[0], Targets: args[1:]}
+		r := admin.AliasRequest{Address: args[0], Targets: addressArgs(args[1:])}
 		f := cmd.Flags()
 		r.Description = ifChanged(cmd, "description", f.GetString)
 		r.Add, _ = f.GetStringSlice("add") // Only "set" has these two flags.

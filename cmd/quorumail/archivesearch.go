@@ -29,8 +29,8 @@ func withMailFilter(c *cobra.Command, f *admin.MailFilter) *cobra.Command {
 	c.Flags().String("since", "", "start at this date (2026-03-01), time (RFC 3339) or age (12h, 7d)")
 	c.Flags().String("until", "", "end at this date (inclusive), time or age")
 	c.PreRunE = func(cmd *cobra.Command, _ []string) (err error) {
-		if f.Since, err = auditTime(cmd, "since", 0); err == nil {
-			f.Until, err = auditTime(cmd, "until", 1)
+		if f.Since, err = searchTime(cmd, "since", 0); err == nil {
+			f.Until, err = searchTime(cmd, "until", 1)
 		}
 		return err
 	}

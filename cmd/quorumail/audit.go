@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"strings"
 	"time"
@@ -25,10 +24,10 @@ node crashed or lost quorum. The action may have taken effect.`,
   quorumail audit --limit 0 --json > audit.json`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			q.Text = strings.Join(args, "")
-			if q.Since, err = auditTime(cmd, "since", 0); err != nil {
+			if q.Since, err = searchTime(cmd, "since", 0); err != nil {
 				return err
 			}
-			if q.Until, err = auditTime(cmd, "until", 1); err != nil {
+			if q.Until, err = searchTime(cmd, "until", 1); err != nil {
 				return err
 			}
 			page, err := readAuditLog(cmd, q)
@@ -46,21 +45,6 @@ node crashed or lost quorum. The action may have taken effect.`,
 	c.Flags().StringVar(&q.Before, "before", "", "only entries older than the entry with this ID")
 	c.Flags().IntVar(&q.Limit, "limit", 50, "maximum number of entries; 0 for all")
 	return c
-}
-
-func auditTime(cmd *cobra.Command, flag string, daysLater int) (time.Time, error) {
-	text, _ := cmd.Flags().GetString(flag)
-	if moment, err := time.Parse(time.RFC3339, text); err == nil || text == "" {
-		return moment, nil
-	}
-	if day, err := time.ParseInLocation(time.DateOnly, text, time.Local); err == nil {
-		return day.AddDate(0, 0, daysLater), nil
-	}
-	age, err := parseAge(text)
-	if err != nil {
-		return time.Time{}, usageError{fmt.Errorf("--%s: invalid time %q; use a date (2026-03-01), a timestamp (2026-03-01T08:00:00+07:00) or an age (7d)", flag, text)}
-	}
-	return time.Now().Add(-age), nil
 }
 
 // readAuditLog joins as many pages as the limit asks for.

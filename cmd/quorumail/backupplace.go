@@ -74,20 +74,8 @@ func asOfFlag(cmd *cobra.Command) (time.Time, error) {
 	if t, err := repository.TimeOf(strings.ToUpper(text)); err == nil {
 		return t, nil
 	}
-	spans := map[string]time.Duration{"2006-1-2": 24 * time.Hour, "2006-1-2T15:04": time.Minute, "2006-1-2T15:04Z07:00": time.Minute,
-		"2006-1-2T15:04:05": time.Second, time.RFC3339: time.Second}
-	for layout, span := range spans {
-		if t, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), time.Local); err == nil {
-			if !strings.Contains(text, ".") {
-				t = t.Add(span - 1)
-			}
-			return t, nil
-		}
-	}
-	if ago, err := parseAge(text); err == nil {
-		return time.Now().Add(-ago), nil
-	}
-	return time.Time{}, usageError{fmt.Errorf("--as-of: invalid time %q; use %s", text, asOfForms)}
+	p, err := pastPeriod("as-of", text, asOfForms)
+	return p.End.Add(-1), err
 }
 
 func backupTargetCommand() *cobra.Command {

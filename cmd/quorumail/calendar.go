@@ -93,6 +93,7 @@ the calendar, so that the calendar does not depend on any user.`,
 	c.Flags().StringSlice("free-busy", nil, "accounts, groups or domains that see only the times of its events")
 	c.Flags().StringSlice("read", nil, "accounts, groups or domains that see its events")
 	c.Flags().StringSlice("write", nil, "accounts, groups or domains that can change its events")
+	takeAddresses(c.Flags(), "free-busy", "read", "write")
 	return c
 }
 

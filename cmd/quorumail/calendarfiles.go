@@ -109,6 +109,9 @@ func importFile(cmd *cobra.Command, args []string, run func(*admin.Client, []byt
 	}
 	defer node.Close()
 	res, err := run(node, file)
+	for _, warning := range res.Warnings {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s: %s\n", args[1], warning)
+	}
 	if err != nil {
 		err = fmt.Errorf("import %s: %w", args[1], err)
 	}

@@ -228,7 +228,7 @@ func (c commandLine) settings() {
 		t.Errorf("show %+v", got)
 	}
 	c.bad(exitFailed, `did you mean "account.quota_bytes"?`, "", "set", "account.quota_byte", "1MiB")
-	c.bad(exitFailed, "is not a valid size: use a whole number with its unit", "", "set", "account.quota_bytes", "much")
+	c.bad(exitFailed, "is not a valid size: use a number with its unit", "", "set", "account.quota_bytes", "much")
 	c.bad(exitFailed, "out of range: choose 100 to 10000", "", "set", "smtp.max_recipients", "1")
 	c.bad(exitUsage, "--reset takes a setting name", "", "set", "--reset")
 	c.good("", "set", "account.quota_bytes", "--reset")

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/store"
 )
 
 func domainQuotaCommand() *cobra.Command {
@@ -29,9 +29,9 @@ func runDomainQuota(cmd *cobra.Command, args []string) error {
 	r := admin.DomainQuotaRequest{Name: args[0]}
 	err := errors.Join(
 		readLimitFlag(cmd, "max-accounts", &r.MaxAccounts, func(s string) (int64, error) { return strconv.ParseInt(s, 10, 64) }),
-		readLimitFlag(cmd, "storage", &r.StorageBytes, store.ParseSize),
-		readLimitFlag(cmd, "default-quota", &r.DefaultQuotaBytes, store.ParseSize),
-		readLimitFlag(cmd, "max-quota", &r.MaxQuotaBytes, store.ParseSize))
+		readLimitFlag(cmd, "storage", &r.StorageBytes, input.Size),
+		readLimitFlag(cmd, "default-quota", &r.DefaultQuotaBytes, input.Size),
+		readLimitFlag(cmd, "max-quota", &r.MaxQuotaBytes, input.Size))
 	if err != nil {
 		return usageError{err}
 	}

@@ -28,6 +28,7 @@ afterwards. If it is interrupted, run it again.`,
 		}}))
 	c.Flags().Uint64Var(&r.ID, "id", 0, "account ID, if several accounts have had the address")
 	c.Flags().StringSliceVar(&r.Also, "also", nil, "further addresses of the person, such as a private one")
+	takeAddresses(c.Flags(), "also")
 	c.Flags().Bool("dry-run", false, "show what would change without changing anything")
 	return c
 }

@@ -46,9 +46,7 @@ func showingSetting[T any](method string, print func(*cobra.Command, T) error) f
 func runForwardSet(cmd *cobra.Command, args []string) error {
 	r := admin.ForwardRequest{Account: args[0], Who: who()}
 	r.KeepCopy, _ = cmd.Flags().GetBool("keep-copy")
-	for _, list := range args[1:] {
-		r.Addresses = append(r.Addresses, strings.Split(strings.Trim(list, ", "), ",")...)
-	}
+	r.Addresses = addressArgs(args[1:])
 	return query(cmd, "forward.set", r, showForwarding)
 }
 

@@ -44,6 +44,7 @@ leave the group stay under the hold.`,
 	set.Flags().StringVar(&r.Reason, "reason", "", "why the data is preserved, such as a case number")
 	set.Flags().StringSliceVar(&r.Add, "add", nil, "targets to add")
 	set.Flags().StringSliceVar(&r.Remove, "remove", nil, "targets to remove; the members of a removed group stay under the hold")
+	takeAddresses(set.Flags(), "add", "remove")
 	list.Flags().StringVar(&q.Covering, "covering", "", "only the holds that cover this account or domain")
 	c.AddCommand(add, set, list,
 		withJSON(&cobra.Command{Use: "show NAME", Short: "Show a legal hold with its accounts", Args: cobra.ExactArgs(1), RunE: showLegalHold}),

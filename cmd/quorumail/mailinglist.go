@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 
@@ -24,13 +23,14 @@ and addresses that keep bouncing are disabled.`,
 	r := resourceNamed("mailing-list")
 	add := r.command(r.Add, addMailingList)
 	add.Use, add.Args = "add ADDRESS [MEMBER...]", cobra.MinimumNArgs(1)
-	add.Flags().String("members-file", "", "file with one member's address per line")
+	add.Flags().String("members-file", "", "file of members: addresses with or without names, CSV or .xlsx; - for standard input")
 	members := withJSON(&cobra.Command{Use: "members ADDRESS", Short: "List, add or remove members, or resume their delivery",
 		Args: cobra.ExactArgs(1), RunE: mailingListMembers})
 	members.Flags().StringSlice("add", nil, "addresses to add")
-	members.Flags().String("add-file", "", "file with one address to add per line")
+	members.Flags().String("add-file", "", "file of members to add: addresses with or without names, CSV or .xlsx; - for standard input")
 	members.Flags().StringSlice("remove", nil, "addresses to remove")
 	members.Flags().StringSlice("resume", nil, "members who have left or were disabled, and should get posts again")
+	takeAddresses(members.Flags(), "add", "remove", "resume")
 	c.AddCommand(add, members,
 		withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show the settings of a mailing list", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
@@ -39,22 +39,12 @@ and addresses that keep bouncing are disabled.`,
 	return c
 }
 
-// addressesInFile reads the file that a flag names, if it was given.
-func addressesInFile(cmd *cobra.Command, flag string) ([]string, error) {
-	path := givenText(cmd, flag)
-	if path == nil {
-		return nil, nil
-	}
-	text, err := os.ReadFile(*path)
-	return strings.Fields(strings.TrimPrefix(string(text), "\ufeff")), err
-}
-
 func addMailingList(cmd *cobra.Command, args []string, r resource.Values) error {
 	listed, err := addressesInFile(cmd, "members-file")
 	if err != nil {
 		return err
 	}
-	r["members"] = append(listed, args[1:]...)
+	r["members"] = append(listed, addressArgs(args[1:])...)
 	return change(cmd, "mailing-list.add", r, "%s: created", args[0])
 }
 

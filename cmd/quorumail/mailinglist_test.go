@@ -47,6 +47,10 @@ func TestMailingList(t *testing.T) {
 
 	jmap(outsider).Fails("notFound", "MailingList/changeMembers", `{"address":$1,"add":[$2]}`, list, outsider.Address)
 	jmap(owner).Fails("forbidden", "MailingList/changeMembers", `{"address":$1,"add":["x@elsewhere.test"]}`, list)
+	jmap(owner).Fails("forbidden", "MailingList/changeMembers", `{"address":$1,"addText":"X <x@elsewhere.test>"}`, list)
+	jmap(owner).Fails("invalidAddresses", "MailingList/changeMembers", `{"address":$1,"addText":$2}`, list, outsider.Address+", binh")
+	jmap(owner).Call("MailingList/changeMembers", `{"address":$1,"addText":$2}`, list, "Le, An <"+member.Address+">\n#"+outsider.Address)
+	q.good("", "mailing-list", "members", list, "--remove", `"Le, An" <`+member.Address+">")
 	jmap(owner).Call("MailingList/changeMembers", `{"address":$1,"add":[$2]}`, list, member.Address)
 	q.good("", "domain", "add", "other.test")
 	q.good("", "share", "add-mailbox", "books@other.test", "Books")

@@ -76,6 +76,7 @@ func oidcFlags(c *cobra.Command) *cobra.Command {
 	f.StringArray("role", nil, `GROUP=ROLE[:DOMAIN,...], where ROLE is admin, helpdesk, site-admin or site-helpdesk; repeatable; replaces all rules; "" for none`)
 	f.Bool("required", false, "disable account passwords and passkeys in the provider's domains")
 	f.StringSlice("emergency-accounts", nil, "accounts that keep their password login")
+	takeAddresses(f, "emergency-accounts")
 	f.StringSlice("audiences", nil, "audiences of the access tokens that mail clients may use")
 	f.String("token-scope", "", "scope that those access tokens must have")
 	return c

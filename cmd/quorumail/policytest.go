@@ -33,6 +33,7 @@ sender is used.`,
 	f.String("client", "", "IP address of the sending client")
 	f.String("from", "", "envelope sender")
 	f.StringSlice("to", nil, "envelope recipients")
+	takeAddresses(f, "to")
 	f.String("direction", "in", "in (to local accounts) or out (to external recipients)")
 	return c
 }

@@ -2,13 +2,13 @@ package main
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 )
 
 func queueCommand() *cobra.Command {
@@ -58,7 +58,7 @@ func queueFilter(cmd *cobra.Command, ids []string, reasonFlag string) (admin.Que
 	if age == "" {
 		return f, nil
 	}
-	d, err := parseAge(age)
+	d, err := store.ParseDuration(age)
 	if err != nil {
 		return f, usageError{fmt.Errorf("--older-than: %w", err)}
 	}
@@ -74,20 +74,6 @@ func emptyFlag(cmd *cobra.Command, names ...string) error {
 		}
 	}
 	return nil
-}
-
-// parseAge reads 90s, 30m, 1h, and whole days: 2d.
-func parseAge(s string) (time.Duration, error) {
-	if days, ok := strings.CutSuffix(s, "d"); ok {
-		if n, err := strconv.ParseUint(days, 10, 16); err == nil {
-			return time.Duration(n) * 24 * time.Hour, nil
-		}
-	}
-	d, err := time.ParseDuration(s)
-	if err != nil || d < 0 {
-		return 0, fmt.Errorf("invalid duration %q: use a form such as 90s, 30m, 1h or 2d", s)
-	}
-	return d, nil
 }
 
 func queueListCommand() *cobra.Command {

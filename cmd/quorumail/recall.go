@@ -32,7 +32,7 @@ later: add a rule with "quorumail policy" for that.`,
 	f.StringVar(&r.MessageID, "message-id", "", "the Message-ID")
 	f.StringVar(&r.Sender, "sender", "", "the address in From, or the envelope sender; @example.org for a whole domain")
 	f.StringVar(&r.Subject, "subject", "", "the whole subject, in any letter case")
-	f.String("since", "", "only messages received at or after this time: "+deletionTimes)
+	f.String("since", "", "only messages received at or after this time: "+pastTimes)
 	f.Bool("dry-run", false, "show what would change without changing anything")
 	c.AddCommand(
 		withJSON(&cobra.Command{Use: "list", Short: "List recent recalls", Args: cobra.NoArgs, RunE: listRecalls, Example: "  quorumail recall list"}),
@@ -51,7 +51,7 @@ func runRecall(cmd *cobra.Command, r admin.RecallRequest) (err error) {
 	if r == (admin.RecallRequest{}) {
 		return usageError{errors.New("give --message-id, --sender or --subject")}
 	}
-	if r.Since, err = deletionTime(cmd, "since", 0); err != nil {
+	if r.Since, err = pastTime(cmd, "since", 0); err != nil {
 		return err
 	}
 	p, err := call[admin.RecallPlan](cmd, "recall.preview", r)

@@ -143,6 +143,9 @@ func declareFlag(c *cobra.Command, f resource.Field) {
 		flags.Uint64(f.Flag, 0, f.Usage)
 	case resource.List:
 		flags.StringSlice(f.Flag, nil, f.Usage)
+		if f.Format == resource.Address || f.Format == resource.AnyAddress {
+			takeAddresses(flags, f.Flag)
+		}
 	default:
 		flags.String(f.Flag, "", f.Usage)
 	}

@@ -26,13 +26,13 @@ You can interrupt the command and run it again.`,
 		Example: `  quorumail account secure an@example.org
   quorumail account rollback an@example.org --since 2d --dry-run
   quorumail account rollback an@example.org --since "2026-03-01 08:30"`}))
-	c.Flags().String("since", "", "when the break-in began: "+deletionTimes)
+	c.Flags().String("since", "", "when the break-in began: "+pastTimes)
 	c.Flags().Bool("dry-run", false, "show what would change without changing anything")
 	return c
 }
 
 func rollBackAccount(cmd *cobra.Command, args []string) error {
-	since, err := deletionTime(cmd, "since", 0)
+	since, err := pastTime(cmd, "since", 0)
 	if err != nil {
 		return err
 	}

@@ -2,10 +2,13 @@ package main
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/directory"
 )
 
 func shareCommand() *cobra.Command {
@@ -34,6 +37,7 @@ RIGHTS is a string of RFC 4314 letters, or one of:
 	add := &cobra.Command{Use: "add MAILBOX WHO RIGHTS", Short: "Grant rights on a folder, replacing the grantee's current rights", Args: cobra.ExactArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			deny, _ := cmd.Flags().GetBool("deny")
+			warnOfLetters(cmd, args[2])
 			return change(cmd, "share.add", admin.ShareRequest{Mailbox: args[0], Who: args[1], Rights: args[2], Deny: deny}, "%s: shared with %s", args[0], args[1])
 		}}
 	add.Flags().Bool("deny", false, "deny these rights instead, even if a group or \"anyone\" has them")
@@ -80,8 +84,17 @@ inbox of a personal account. This replaces the member's current rights and send
 permission. "quorumail share remove" ends both.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			send, _ := cmd.Flags().GetString("send")
+			warnOfLetters(cmd, args[2])
 			return change(cmd, "share.member", admin.ShareMemberRequest{Mailbox: args[0], Who: args[1], Rights: args[2], Send: send}, "%s: shared with %s", args[0], args[1])
 		}}
 	c.Flags().String("send", "", `let the member send from the address: "as" it, or "on-behalf" of it with the member named in Sender`)
 	return c
+}
+
+// warnOfLetters speaks up about valid ACL letters that may have been meant as a word, such as "rw" or "wipe".
+func warnOfLetters(cmd *cobra.Command, rights string) {
+	letters, err := directory.NormalizeRights(rights)
+	if err == nil && len(rights) > 1 && !strings.HasPrefix(letters, "lr") && !slices.Contains([]string{"read", "write", "all"}, letters) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %q is read as IMAP ACL letters, one right each; the named rights are read, write and all\n", rights)
+	}
 }

@@ -31,7 +31,7 @@ account. It asks for confirmation.`,
 	f := c.Flags()
 	f.Bool("free", false, "free unused space now, without deleting mail")
 	f.Bool("purge", false, "permanently delete the mail that is kept for undelete, then free space")
-	f.String("until", "", "with --purge: only items deleted before this time: "+deletionTimes)
+	f.String("until", "", "with --purge: only items deleted before this time: "+pastTimes)
 	f.Bool("dry-run", false, "show what would change without changing anything")
 	return c
 }
@@ -40,7 +40,7 @@ func runSpace(cmd *cobra.Command, _ []string) error {
 	free, _ := cmd.Flags().GetBool("free")
 	purge, _ := cmd.Flags().GetBool("purge")
 	dry, _ := cmd.Flags().GetBool("dry-run")
-	until, err := deletionTime(cmd, "until", 1)
+	until, err := pastTime(cmd, "until", 1)
 	switch {
 	case err != nil:
 		return err

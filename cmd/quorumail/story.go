@@ -51,7 +51,7 @@ Traces are kept for the number of days set in trace.keep_days.`,
 	c.Flags().Int("last", 0, "number of recent events to show per message; 0 for all")
 	c.Flags().Bool("list", false, "list recent messages, one per line")
 	c.Flags().StringSlice("outcome", nil, "list only these outcomes: "+strings.Join(admin.TraceOutcomes(), ", "))
-	c.Flags().String("since", "", "list only mail of this recent time, such as 2h or 7d")
+	c.Flags().String("since", "", "list only mail since this time: "+pastTimes)
 	return c
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 )
 
 func tokenCommand() *cobra.Command {
@@ -60,7 +61,7 @@ func validSeconds(expires string) (int64, error) {
 	if expires == "never" {
 		return -1, nil
 	}
-	d, err := parseAge(expires)
+	d, err := store.ParseDuration(expires)
 	if err != nil || d < time.Second {
 		return 0, usageError{fmt.Errorf("--expires: invalid duration %q; use a form such as 12h or 365d, or never", expires)}
 	}

@@ -48,12 +48,9 @@ func warnOfMissingNodes(cmd *cobra.Command, what string, unreachable, outdated [
 func listTraces(cmd *cobra.Command, text string, limit int) error {
 	filter := admin.TraceFilter{Text: text}
 	filter.Outcomes, _ = cmd.Flags().GetStringSlice("outcome")
-	if since, _ := cmd.Flags().GetString("since"); since != "" {
-		age, err := parseAge(since)
-		if err != nil {
-			return usageError{fmt.Errorf("--since: %w", err)}
-		}
-		filter.Since = time.Now().Add(-age)
+	var err error
+	if filter.Since, err = searchTime(cmd, "since", 0); err != nil {
+		return err
 	}
 	rows, err := findTraceRows(cmd, filter, limit)
 	if err != nil {

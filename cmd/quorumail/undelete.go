@@ -43,7 +43,7 @@ You can interrupt the command and run it again. Nothing is restored twice.`,
 	f.StringVar(&r.Address, "account", "", "the account; same as ADDRESS")
 	f.StringVar(&r.Folder, "folder", "", "only this folder and its subfolders")
 	f.StringVar(&r.Only, "only", "", `only "mail", "calendars" or "contacts"`)
-	f.String("since", "", "only items deleted at or after this time: "+deletionTimes)
+	f.String("since", "", "only items deleted at or after this time: "+pastTimes)
 	f.String("until", "", "only items deleted before this time; a date includes the whole day")
 	f.StringVar(&r.MessageID, "message-id", "", "only the message with this Message-ID")
 	f.BoolVar(&r.Moved, "moved", false, "include messages that have a copy in another folder, and older versions of drafts")
@@ -68,33 +68,16 @@ func completeUndelete(cmd *cobra.Command, args []string, r *admin.UndeleteReques
 		}
 		r.Address = args[0]
 	}
-	if r.Since, err = deletionTime(cmd, "since", 0); err != nil {
+	if r.Since, err = pastTime(cmd, "since", 0); err != nil {
 		return err
 	}
-	if r.Until, err = deletionTime(cmd, "until", 1); err != nil {
+	if r.Until, err = pastTime(cmd, "until", 1); err != nil {
 		return err
 	}
 	if r.Address == "" && (*r != admin.UndeleteRequest{} || cmd.Flags().Changed("purge") || cmd.Flags().Changed("yes")) {
 		return usageError{errors.New("an account is required; run \"quorumail undelete\" without options to list them")}
 	}
 	return nil
-}
-
-const deletionTimes = "an age (2h, 3d), a date (2026-03-01) or a time (\"2026-03-01 08:30\")"
-
-func deletionTime(cmd *cobra.Command, flag string, daysLater int) (time.Time, error) {
-	text := givenText(cmd, flag)
-	if text == nil {
-		return time.Time{}, nil
-	}
-	if age, err := parseAge(*text); err == nil {
-		return time.Now().Add(-age), nil
-	}
-	at, err := vacationTime(cmd, flag, daysLater, time.Local)
-	if err != nil {
-		return time.Time{}, usageError{fmt.Errorf("--%s: invalid time %q; use %s", flag, *text, deletionTimes)}
-	}
-	return *at, nil
 }
 
 func listKept(cmd *cobra.Command) error {

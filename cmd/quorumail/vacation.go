@@ -3,12 +3,12 @@ package main
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 )
@@ -94,15 +94,8 @@ func vacationTime(cmd *cobra.Command, flag string, daysLater int, zone *time.Loc
 	if text == "none" {
 		return new(time.Time), nil
 	}
-	if t, err := time.ParseInLocation("2006-1-2", text, zone); err == nil {
-		return new(t.AddDate(0, 0, daysLater)), nil
-	}
-	for _, layout := range []string{"2006-1-2T15:04", "2006-1-2T15:04:05", "2006-1-2T15:04Z07:00", time.RFC3339} {
-		if t, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), zone); err == nil {
-			return &t, nil
-		}
-	}
-	return nil, usageError{fmt.Errorf("--%s: invalid date %q; use %s", flag, text, vacationTimes)}
+	p, err := input.Time(text, zone)
+	return new(boundOf(p, daysLater)), explainTime(err, flag, text, vacationTimes)
 }
 
 // vacationWords gives both forms or neither: otherwise some readers would still see the old notice.

@@ -32,7 +32,7 @@ incomplete, for example because a node or the object store is down.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var req admin.VerifyRequest
 			var err error
-			if req.Since, err = deletionTime(cmd, "since", 0); err != nil {
+			if req.Since, err = pastTime(cmd, "since", 0); err != nil {
 				return err
 			}
 			if req.Since.After(time.Now()) {
@@ -41,7 +41,7 @@ incomplete, for example because a node or the object store is down.`,
 			req.All, _ = cmd.Flags().GetBool("all")
 			return runVerify(cmd, req)
 		}})
-	c.Flags().String("since", "7d", "the start of the period: "+deletionTimes)
+	c.Flags().String("since", "7d", "the start of the period: "+pastTimes)
 	c.Flags().Bool("all", false, "list every message and recipient, not only the losses")
 	c.AddCommand(withYes(withJSON(&cobra.Command{Use: "dismiss", Short: "End the finding about lost messages", Args: cobra.NoArgs, RunE: dismissLosses})))
 	return c

@@ -50,3 +50,8 @@ type MailingListMembersRequest struct {
 	Remove  []string `json:"remove,omitempty"`
 	Resume  []string `json:"resume,omitempty"` // members who have left or were disabled get posts again
 }
+
+// AddressText is the request of "address.parse", which returns the addresses in it.
+type AddressText struct {
+Text string `json:"text"` // addresses with or without names, or CSV
+}

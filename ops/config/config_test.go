@@ -75,7 +75,7 @@ func TestParseExplainsMistakes(t *testing.T) {
 		{"misspelt word", minimal + "[log]\nlevel = \"inof\"\n", `node.toml:5: log.level: "inof" is not one of debug, info, warn, error; did you mean "info"?`},
 		{"no unit", minimal + "[raft]\nheartbeat = \"250\"\n", `node.toml:5: raft.heartbeat: "250" is not a valid duration: use a number with its unit, such as "250ms", "10s", "5m", "12h" or "7d"`},
 		{"too short", minimal + "[raft]\nheartbeat = \"1ms\"\n", `node.toml:5: raft.heartbeat: 1ms is out of range: choose 50ms to 10s`},
-		{"no size", minimal + "[limits]\nmin_free_disk = \"much\"\n", `node.toml:5: limits.min_free_disk: "much" is not a valid size: use a whole number with its unit, such as "512KiB", "50MiB" or "1GiB"`},
+		{"no size", minimal + "[limits]\nmin_free_disk = \"much\"\n", `node.toml:5: limits.min_free_disk: "much" is not a valid size: use a number with its unit and no thousands separators, such as "512KiB", "50MiB" or "1.5GiB"`},
 		{"no share", minimal + "[limits]\ncache = \"half\"\n", `node.toml:5: limits.cache: "half" is not a percentage or a size: use a form such as "20%" or "512MiB"`},
 		{"too large a share", minimal + "[limits]\ncache = \"90%\"\n", `node.toml:5: limits.cache: "90%" is out of range: choose 1% to 60%`},
 		{"too small a cache", minimal + "[limits]\ncache = \"1MiB\"\n", `node.toml:5: limits.cache: 1MiB is out of range: choose 64MiB to 1TiB`},

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -42,7 +43,7 @@ func (m Memory) Of(available int64) int64 {
 func parseMemory(s string) (m Memory, err error) {
 	digits, isShare := strings.CutSuffix(s, "%")
 	if !isShare {
-		m.SizeBytes, err = store.ParseSize(s)
+		m.SizeBytes, err = input.Size(s)
 		if err != nil {
 			return m, fmt.Errorf("%q is not a percentage or a size: use a form such as \"20%%\" or \"512MiB\"", s)
 		}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -20,7 +21,7 @@ var (
 )
 
 func parseAccounts(s string) (list []string, err error) {
-	for _, one := range List(s) {
+	for _, one := range input.SplitAddresses(s) {
 		a, err := smtp.ParseAddress(one)
 		if err != nil {
 			return nil, i18n.Errorf(nil, "config.bad-address", "%q is not a valid mail address: %w", one, err)

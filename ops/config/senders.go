@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -27,7 +28,9 @@ func sendersSettings() []Setting {
 // namesSetting is a list, empty by default, whose items are read one by one.
 func namesSetting(name, kind string, parseOne func(string) (string, error), doc string) SettingOf[[]string] {
 	parse := func(s string) (list []string, err error) {
-		list = List(s)
+		if list = List(s); kind == "addresses" {
+			list = input.SplitAddresses(s)
+		}
 		for i := range list {
 			if list[i], err = parseOne(list[i]); err != nil {
 				return nil, err
@@ -49,7 +52,7 @@ func parseForwarder(s string) (string, error) {
 func parseReportAddress(s string) (string, error) {
 	a, err := smtp.ParseAddress(s)
 	if err != nil || a.Domain == "" || a.NeedsUTF8() || strings.Contains(a.Local, ":") {
-		return "", i18n.Errorf(nil, "config.bad-report-address", "%q is not a valid report address: use a form such as reports@example.org, without mailto: and with only ASCII before the @", s)
+		return "", i18n.Errorf(nil, "config.bad-report-address", "%q is not a valid report address: use a form such as reports@example.org, with only ASCII before the @", s)
 	}
 	return a.Canonical(), nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 )
@@ -107,7 +108,7 @@ func atMost[T any](most int) func([]T) error {
 
 func sizeSetting(name string, value, least, most int64, doc string) SettingOf[int64] {
 	span, check := within(least, most, store.FormatSize)
-	return newSetting(name, "size", value, span, doc, store.ParseSize, check, store.FormatSize)
+	return newSetting(name, "size", value, span, doc, input.Size, check, store.FormatSize)
 }
 
 func intSetting(name string, value, least, most int, doc string) SettingOf[int] {

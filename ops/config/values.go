@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 )
@@ -68,7 +69,7 @@ func duration(at func(*Config) *Duration, least, most time.Duration) setter {
 
 func size(at func(*Config) *int64, least, most int64) setter {
 	return func(c *Config, v any) error {
-		n, err := store.ParseSize(v.(string))
+		n, err := input.Size(v.(string))
 		if err != nil {
 			return err
 		}

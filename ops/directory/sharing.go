@@ -3,6 +3,7 @@ package directory
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -26,14 +27,24 @@ var rightWords = []struct {
 
 func parseRights(s string) (store.Rights, error) {
 	for _, w := range rightWords {
-		if s == w.word {
+		if strings.EqualFold(s, w.word) {
 			return w.rights, nil
 		}
 	}
-	if r, ok := store.ParseRights(s); ok && r != 0 {
+	if r, ok := store.ParseRights(s); ok && r != 0 && meansLetters(s) {
 		return r, nil
 	}
-	return 0, store.Errorf(store.ErrInvalid, `invalid rights %q: use "read", "write", "all", or letters from "lrswipkxtea"`, s)
+	return 0, store.Errorf(store.ErrInvalid, `%q is not valid as rights: use "read", "write", "all", or letters from "lrswipkxtea" in that order`, s)
+}
+
+var orderedLetters = regexp.MustCompile(`^(l?r?s?w?i?p?k?x?t?e?a?|s?w?i?p?c?d?a?|et)$`) // RFC 4314 or RFC 2086
+
+// meansLetters tells ACL letters from words that consist of them, such as "edit", "list" or "reader".
+// Letters are in the order of RFC 4314, or cannot be a word. Other servers list them in other orders.
+func meansLetters(s string) bool {
+	distinct := len(slices.Compact(slices.Sorted(strings.SplitSeq(s, ""))))
+	return orderedLetters.MatchString(s) || distinct >= 9 || !strings.ContainsAny(s, "aeid") ||
+		strings.Contains(s, "lr") || strings.HasPrefix(s, "rl")
 }
 
 // sharedBoxes finds the mailboxes that an administrator names: "an@example.org/Projects", or the address alone for all of an account that is nobody's.

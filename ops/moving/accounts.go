@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/textfile"
 )
 
@@ -60,7 +61,7 @@ func ReadMovers(raw []byte) ([]Mover, error) {
 			}
 			return ""
 		}
-		m := Mover{Line: r.line, Address: strings.TrimSpace(cell("address")), User: strings.TrimSpace(cell("user")), Password: cell("password"), Path: strings.TrimSpace(cell("path"))}
+		m := Mover{Line: r.line, Address: input.BareAddress(strings.TrimSpace(cell("address"))), User: strings.TrimSpace(cell("user")), Password: cell("password"), Path: strings.TrimSpace(cell("path"))}
 		if m.Address == "" && m.User == "" && m.Password == "" && m.Path == "" {
 			continue
 		}

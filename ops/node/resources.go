@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/resource"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/directory/listfile"
 	"github.com/quorumail/quorumail/store/record"
 )
 
@@ -35,6 +36,10 @@ func (n *node) registerResources(s *admin.Server) {
 			f.setting.Register(s, n.replica)
 		}
 	}
+	s.Describe(admin.Method{Name: "address.parse", Summary: "Read the addresses in typed or pasted text", Effect: admin.Reads, Who: admin.DomainAdmins})
+	admin.Handle(s, "address.parse", func(_ context.Context, r admin.AddressText) ([]string, error) {
+		return listfile.ReadAddressField(r.Text)
+	})
 	s.Describe(admin.Method{Name: "resource.list", Summary: "Describe the tables and forms of the admin UI", Effect: admin.Reads, Who: admin.DomainAdmins})
 	admin.Handle(s, "resource.list", func(context.Context, admin.Empty) (all []resource.Resource, _ error) {
 		for _, r := range Resources() {

@@ -192,3 +192,20 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 		}
 	}
 }
+
+// checkReaders: package input reads the sizes and dates that people write. Dates are checked only in
+// the packages that read no wire format.
+func checkReaders(f *goFile) (found []finding) {
+	if f.test || under(f.dir, "store") {
+		return nil
+	}
+	for _, sel := range f.uses(module+"/store", "ParseSize") {
+		found = append(found, f.finding("readers", sel.Pos(), "store.ParseSize is for stored values: use input.Size"))
+	}
+	if under(f.dir, "cmd") || under(f.dir, "ops/directory/listfile") || under(f.dir, "internal/resource") {
+		for _, sel := range f.uses("time", "Parse", "ParseInLocation") {
+			found = append(found, f.finding("readers", sel.Pos(), "time."+sel.Sel.Name+": use input.Time for what people write"))
+		}
+	}
+	return found
+}

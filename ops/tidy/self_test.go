@@ -15,6 +15,9 @@ import (
 func TestRules(t *testing.T) {
 	const clean = "// Package x is clean.\npackage x\n"
 	for _, tc := range []struct{ rule, name, path, text, want string }{
+		{"readers", "a date in a flag", "cmd/quorumail/a.go", `package main; import "time"; var _, _ = time.Parse("", "")`, "input.Time"},
+		{"readers", "a date on the wire", "protocol/imap/a.go", `package imap; import "time"; var _, _ = time.Parse("", "")`, ""},
+		{"readers", "the reader of stored sizes", "ops/a.go", `package ops; import "github.com/quorumail/quorumail/store"; var _ = store.ParseSize`, "input.Size"},
 		{"imports", "downward", "store/replica/a.go", `package replica; import "github.com/quorumail/quorumail/store/state"`, ""},
 		{"imports", "upward", "store/state/a.go", `package state; import "github.com/quorumail/quorumail/store/replica"`, "store/state may not import store/replica"},
 		{"imports", "cluster knows no mail", "cluster/a.go", `package cluster; import "github.com/quorumail/quorumail/store"`, "cluster may not import store"},

@@ -41,6 +41,7 @@ var rules = map[string]func(*goFile) []finding{
 	"imports":    checkImports,
 	"composer":   checkComposer,
 	"init":       checkInit,
+	"readers":    checkReaders,
 	"purity":     checkPurity,
 	"context":    checkContext,
 	"sleep":      checkSleep,

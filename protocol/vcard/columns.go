@@ -19,7 +19,10 @@ type column struct {
 	ignored bool
 }
 
-const labelField = -1
+const (
+	labelField       = -1
+	displayNameField = 1 // of EMAIL
+)
 
 // headings lists the columns of Outlook, Thunderbird, Zimbra, Google and Vietnamese spreadsheets.
 // The patterns match a heading without case, diacritics, spaces and punctuation. Their first group
@@ -37,6 +40,7 @@ var headings = []struct {
 	{heading(`namesuffix|suffix`), "N", 4},
 	{heading(`nickname|bietdanh|biethieu`), "NICKNAME", 0},
 	{heading(`email(\d+)(?:label|type)`), "EMAIL", labelField},
+	{heading(`email(\d*)displayname`), "EMAIL", displayNameField},
 	{heading(`(?:primary|secondary|work|home|business|personal|other|diachi)?(?:e?mail|thudientu)(\d*)(?:address|value)?`), "EMAIL", 0},
 	{heading(`phone(\d+)(?:label|type)`), "TEL", labelField},
 	{heading(`(?:so)?(?:dienthoai|dt)?(mobile|cell|didong|pager)(?:phone|number)?\d*`), "TEL", 0},
@@ -54,7 +58,7 @@ var headings = []struct {
 	{heading(`(business|work|home|other|address\d+)?(?:postal|post|zip)code`), "ADR", 5},
 	{heading(`(business|work|home|other|address\d+)?(?:country(?:region)?|quocgia)`), "ADR", 6},
 	{heading(`(?:personal|work|home)?(?:webpage|website|url|trangweb)(\d*)(?:value)?`), "URL", 0},
-	{heading(`birthday|birthdate|birthyear|ngaysinh|sinhnhat`), "BDAY", 0},
+	{heading(`birthday|birthdate|dateofbirth|dob|ngaythangnamsinh|birthyear|ngaysinh|sinhnhat`), "BDAY", 0},
 	{heading(`birthmonth`), "BDAY", 1},
 	{heading(`notes?|ghichu`), "NOTE", 0},
 	{heading(`categories|labels|groups?|groupmembership|nhom`), "CATEGORIES", 0},
@@ -65,7 +69,7 @@ func heading(pattern string) func() *regexp.Regexp { return lazy.Regexp(`^(?:` +
 var (
 	punctuation = regexp.MustCompile(`[^a-z0-9]`)
 	// repeated matches columns that only repeat others, or hold a program's defaults.
-	repeated = heading(`email\d?(?:type|displayname)|address\d+formatted|website\d+(?:label|type)|fileas|initials|priority|private|sensitivity|gender|stt`)
+	repeated = heading(`email\d?type|address\d+formatted|website\d+(?:label|type)|fileas|initials|priority|private|sensitivity|gender|stt`)
 )
 
 func squeeze(heading string) string { return punctuation.ReplaceAllString(mime.FoldText(heading), "") }

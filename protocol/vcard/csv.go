@@ -7,8 +7,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/quorumail/quorumail/internal/input"
 )
 
 const (
@@ -21,9 +24,37 @@ const (
 	maxLines     = 20 * MaxCards
 )
 
-// readCSV calls add with the properties of each row.
-func readCSV(text string, add func([]property) error) error {
+// readCSV reads the rows twice, because any birthday may show the order of day and month in all.
+func (f *File) readCSV(text string) error {
 	text = norm.NFC.String(text)
+	dates := &input.PastDates{Now: time.Now()}
+	err := eachRow(text, func(_ int, row []string, columns []column) error {
+		for i, c := range columns[:min(len(row), len(columns))] {
+			if c.name == "BDAY" && row[i] != "" {
+				dates.Observe(row[i])
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return eachRow(text, func(line int, row []string, columns []column) error {
+		properties, warnings := rowProperties(row, columns, dates)
+		before := len(f.Cards)
+		err := f.add(properties)
+		if len(f.Cards) == before && len(properties) > 0 {
+			warnings = []Warning{{Code: "skippedRow", Text: strings.Trim(strings.Join(row, ","), ",")}}
+		}
+		for _, w := range warnings {
+			f.warn(line, w)
+		}
+		return err
+	})
+}
+
+// eachRow calls visit with each row below the headings.
+func eachRow(text string, visit func(line int, row []string, columns []column) error) error {
 	if strings.Count(text, "\n") > maxLines {
 		return &Problem{Code: "tooLarge"}
 	}
@@ -37,14 +68,18 @@ func readCSV(text string, add func([]property) error) error {
 	}
 	for {
 		row, err := r.Read()
-		if parse, ok := errors.AsType[*csv.ParseError](err); ok {
+		line := 0
+		if err == nil {
+			line, _ = r.FieldPos(0)
+		} else if parse, ok := errors.AsType[*csv.ParseError](err); ok {
+			line = parse.StartLine
 			row, err = rereadLeniently(lines[parse.StartLine-1], parse, r.Comma)
 		}
 		if err == io.EOF {
 			return nil
 		}
 		if repeatsHeadings := slices.EqualFunc(row, columns, func(cell string, c column) bool { return cell == c.heading }); err == nil && !repeatsHeadings {
-			err = add(rowProperties(row, columns))
+			err = visit(line, row, columns)
 		}
 		if err != nil {
 			return err
@@ -123,8 +158,9 @@ type cells struct {
 	fields [7]string
 }
 
-// rowProperties converts a row. Cells without a property of their own are kept in the note.
-func rowProperties(row []string, columns []column) (properties []property) {
+// rowProperties converts a row. Cells that have no property of their own, or are not understood, are
+// kept in the note.
+func rowProperties(row []string, columns []column, dates *input.PastDates) (properties []property, warnings []Warning) {
 	var groups []*cells
 	var note []string
 	for i, cell := range row[:min(len(row), maxColumns)] {
@@ -136,19 +172,22 @@ func rowProperties(row []string, columns []column) (properties []property) {
 		case cell == "" || c.ignored || cell == unsetDate:
 		case c.name == "NOTE":
 			note = slices.Insert(note, 0, cell)
-		case c.name == "" || c.name == "BDAY" && strings.ContainsAny(cell, "/."): // day and month could be in either order
+		case c.name == "":
 			note = append(note, c.heading+": "+cell)
 		default:
 			groups = withCell(groups, c, cell)
 		}
 	}
 	for _, g := range groups {
-		properties = append(properties, g.properties()...)
+		list, w := g.properties(dates)
+		if properties = append(properties, list...); w != nil {
+			note, warnings = append(note, g.heading+": "+w.Text), append(warnings, *w)
+		}
 	}
 	if len(note) > 0 {
 		properties = append(properties, property{name: "NOTE", value: escaper.Replace(strings.Join(note, "\n"))})
 	}
-	return properties
+	return properties, warnings
 }
 
 func withCell(groups []*cells, c column, cell string) []*cells {
@@ -160,14 +199,16 @@ func withCell(groups []*cells, c column, cell string) []*cells {
 	case c.field == labelField:
 		g.label = cell
 	case g.fields[c.field] == "":
-		g.fields[c.field] = cell
+		if g.fields[c.field] = cell; c.field == 0 {
+			g.heading = c.heading
+		}
 	default:
 		g.fields[c.field] += "\n" + cell
 	}
 	return groups
 }
 
-func (g *cells) properties() (list []property) {
+func (g *cells) properties(dates *input.PastDates) (list []property, w *Warning) {
 	params := map[string][]string{}
 	for word := range strings.FieldsSeq(strings.ToLower(g.label + " " + g.place)) {
 		params["type"] = append(params["type"], typeOfWord[word])
@@ -179,36 +220,14 @@ func (g *cells) properties() (list []property) {
 	case "CATEGORIES":
 		values[0] = joinFields(",", groupSeparator.Split(g.fields[0], maxFields)...)
 	case "EMAIL":
-		values = emailAddresses(g.fields[0])
+		values, w = g.emails()
 	case "TEL", "URL":
 		values = phoneSeparator.Split(g.fields[0], maxFields)
 	case "BDAY":
-		values[0] = joinDate(g.fields[0], g.fields[1], g.fields[2])
+		values, w = g.birthday(dates)
 	}
 	for _, value := range values {
 		list = append(list, property{name: g.name, params: params, value: value})
 	}
-	return list
-}
-
-var emailAddress = regexp.MustCompile(`[^\s<>,;:"]+@[^\s<>,;:"]+`)
-
-// emailAddresses finds the addresses in a list, which may have names too. Other text stays as it is.
-func emailAddresses(cell string) []string {
-	if found := emailAddress.FindAllString(cell, maxFields); found != nil {
-		return found
-	}
-	return []string{escaper.Replace(cell)}
-}
-
-// joinDate joins Thunderbird's three columns. Other programs have the whole date in the first.
-func joinDate(year, month, day string) string {
-	if month == "" || day == "" {
-		return year
-	}
-	twoDigits := func(s string) string { return strings.Repeat("0", max(2-len(s), 0)) + s }
-	if year == "" {
-		year = "-"
-	}
-	return year + "-" + twoDigits(month) + "-" + twoDigits(day)
+	return list, w
 }

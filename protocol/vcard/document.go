@@ -138,10 +138,16 @@ var endsVCard = regexp.MustCompile(`(?i)[\r\n]END: ?VCARD[ \t]*(?:\r*\n|\r|$)`)
 // Split cuts a file into vCards for Parse. The cards of a vCard file keep their bytes, and the rows
 // of a CSV file are converted. Its error is a *Problem.
 func Split(raw []byte) (cards [][]byte, err error) {
+	cards, _, err = SplitWithWarnings(raw)
+	return cards, err
+}
+
+// SplitWithWarnings is Split, and also returns what was not understood in a CSV file.
+func SplitWithWarnings(raw []byte) (cards [][]byte, warnings []Warning, err error) {
 	isVCard := func() bool { return beginsVCard.Match(raw[:min(len(raw), 4096)]) }
 	if !isVCard() {
 		if raw, err = decodeText(raw); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	if !isVCard() {
@@ -150,10 +156,10 @@ func Split(raw []byte) (cards [][]byte, err error) {
 	for {
 		begin := beginsVCard.FindIndex(raw)
 		if begin == nil {
-			return cards, nil
+			return cards, nil, nil
 		}
 		if len(cards) == MaxCards {
-			return nil, &Problem{Code: "tooLarge"}
+			return nil, nil, &Problem{Code: "tooLarge"}
 		}
 		raw = bytes.TrimLeft(raw[begin[0]:], "\r\n\t \uFEFF")
 		n := len(raw) // Parse reports a card without an end
@@ -164,13 +170,13 @@ func Split(raw []byte) (cards [][]byte, err error) {
 	}
 }
 
-func splitCSV(raw []byte) (cards [][]byte, err error) {
+func splitCSV(raw []byte) (cards [][]byte, warnings []Warning, err error) {
 	f, err := Read(raw)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, c := range f.Cards {
 		cards = append(cards, AppendVCard(nil, c))
 	}
-	return cards, nil
+	return cards, f.Warnings, nil
 }

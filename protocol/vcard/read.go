@@ -44,6 +44,7 @@ func (p *Problem) Error() string {
 type File struct {
 	Cards         []*Card // without group cards
 	OmittedPhotos int
+	Warnings      []Warning
 
 	properties, photoBytes  int
 	textBytes, maxTextBytes int // as JSON
@@ -78,7 +79,7 @@ func Read(raw []byte) (*File, error) {
 	if isVCard() {
 		err = readVCards(raw, f.add)
 	} else {
-		err = readCSV(string(raw), f.add)
+		err = f.readCSV(string(raw))
 	}
 	if err != nil {
 		return nil, err

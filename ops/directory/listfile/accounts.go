@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/textfile"
 	"github.com/quorumail/quorumail/store"
@@ -105,7 +106,7 @@ func readAccountTable(base *table, o Options) (List[Account], error) {
 }
 
 func (t *accountTable) account(r row) Account {
-	a := Account{Name: oneLine(t.name(r)), Shared: t.cell(r, colShared), MaySendAs: splitAddresses(t.cell(r, colMaySendAs))}
+	a := Account{Name: oneLine(t.name(r)), Shared: t.cell(r, colShared), MaySendAs: input.SplitAddresses(t.cell(r, colMaySendAs))}
 	a.Entry = t.entry(r, t.readAddresses(&a, r))
 	t.readKind(&a, r)
 	t.readPassword(&a, r)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/internal/lazy"
 )
 
@@ -23,7 +24,7 @@ var (
 
 // readAddresses returns the address of a row's account, and sets the account's aliases.
 func (t *accountTable) readAddresses(a *Account, r row) string {
-	address := bareAddress(t.cell(r, colAddress))
+	address := input.BareAddress(t.cell(r, colAddress))
 	if m := smtpProxy().FindStringSubmatch(address); m != nil && m[0] == address {
 		address = m[2]
 	}
@@ -67,7 +68,7 @@ func (t *accountTable) otherAddresses(a *Account, r row) (primary string, all []
 		}
 		if !anyProxy.MatchString(cell) {
 			if !isAbsent(cell) {
-				all = append(all, splitAddresses(strings.Trim(cell, "{}"))...)
+				all = append(all, input.SplitAddresses(strings.Trim(cell, "{}"))...)
 			}
 			continue
 		}

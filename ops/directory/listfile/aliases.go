@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -80,7 +81,7 @@ func (t *table) aliases() (List[Alias], error) {
 }
 
 func (t *table) alias(r row) Alias {
-	a := Alias{Entry: t.entry(r, bareAddress(t.cell(r, colAddress))), Description: oneLine(t.cell(r, colDescription))}
+	a := Alias{Entry: t.entry(r, input.BareAddress(t.cell(r, colAddress))), Description: oneLine(t.cell(r, colDescription))}
 	var targets []string
 	for i, cell := range r.cells {
 		if t.columns[min(i, len(t.columns)-1)] == colTargets {
@@ -156,7 +157,7 @@ func logicalLines(text string) (rows []row) {
 			rows = append(rows, row{line: i + 1})
 		}
 		last := &rows[len(rows)-1]
-		last.cells = append(last.cells, trim(endComment.ReplaceAllString(line, "")))
+		last.cells = append(last.cells, input.Trim(endComment.ReplaceAllString(line, "")))
 	}
 	return rows
 }
@@ -171,7 +172,7 @@ var unsupported = map[string]error{
 }
 
 func (a *Alias) setTargets(text string) {
-	for _, target := range unquoted(splitAddresses(text)) {
+	for _, target := range unquoted(input.SplitAddresses(text)) {
 		for prefix, why := range unsupported {
 			if strings.HasPrefix(target, prefix) {
 				a.fail(why)
@@ -190,7 +191,7 @@ func unquoted(targets []string) (all []string) {
 		if strings.HasSuffix(target, `"`) {
 			target = strings.Trim(target, `"`)
 		}
-		all = append(all, splitAddresses(target)...)
+		all = append(all, input.SplitAddresses(target)...)
 	}
 	return all
 }

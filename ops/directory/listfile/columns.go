@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
@@ -155,7 +156,7 @@ func (t *accountTable) keepOneEmail() error {
 }
 
 func (t *accountTable) hasLocal(i int) bool {
-	return t.isLocal != nil && t.some(i, func(cell string) bool { return hasAt(cell) && t.isLocal(bareAddress(cell)) })
+	return t.isLocal != nil && t.some(i, func(cell string) bool { return hasAt(cell) && t.isLocal(input.BareAddress(cell)) })
 }
 
 // isExternal reports whether column i holds addresses, none of which is in a local domain.
@@ -182,7 +183,7 @@ func (t *accountTable) isKerio(email int) bool {
 	if email < 0 || t.keys[email] != "mailaddress" {
 		return false
 	}
-	isList := func(cell string) bool { return len(splitAddresses(cell)) > 1 }
+	isList := func(cell string) bool { return len(input.SplitAddresses(cell)) > 1 }
 	return t.hasKey("datasource publishingal") || t.some(email, isList) || t.hasKey("fullname") && !t.most(email, hasAt)
 }
 

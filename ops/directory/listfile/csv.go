@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 )
 
 // row is a record of CSV that is not empty, without the empty cells at its end.
@@ -75,7 +76,7 @@ func readRows(lines []string, separator rune, limit int) (rows []row) {
 		}
 		cells, used, err := readRecord(lines[at:], separator)
 		for i := range cells {
-			cells[i] = trim(cells[i])
+			cells[i] = input.Trim(cells[i])
 		}
 		if cells = withoutEmptyEnd(cells); len(cells) > maxColumns {
 			cells, err = nil, errTooManyCells

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/textfile"
 	"github.com/quorumail/quorumail/store"
@@ -38,9 +39,10 @@ const (
 )
 
 var (
-	errTooLarge = i18n.Errorf(store.ErrInvalid, "lists.file-too-large", "the file is larger than %d MiB: split it", MaxBytes>>20)
-	errEmpty    = i18n.Errorf(store.ErrInvalid, "lists.empty", "the file is empty")
-	errLegacy   = i18n.Errorf(store.ErrInvalid, "lists.legacy-encoding",
+	errTooLarge     = i18n.Errorf(store.ErrInvalid, "lists.file-too-large", "the file is larger than %d MiB: split it", MaxBytes>>20)
+	errTooManyLines = i18n.Errorf(store.ErrInvalid, "lists.too-many-lines", "the file has more than %d lines: split it", MaxLines)
+	errEmpty        = i18n.Errorf(store.ErrInvalid, "lists.empty", "the file is empty")
+	errLegacy       = i18n.Errorf(store.ErrInvalid, "lists.legacy-encoding",
 		"the text seems to be in an old Vietnamese encoding: specify the encoding (--encoding tcvn3, vni or viscii)")
 )
 
@@ -165,26 +167,21 @@ func checkSize(text string) error {
 	n := 0
 	for line := range strings.Lines(text) {
 		if n++; n > MaxLines {
-			return i18n.Errorf(store.ErrInvalid, "lists.too-many-lines", "the file has more than %d lines: split it", MaxLines)
+			return errTooManyLines
 		}
 		if len(line) > maxLineBytes {
 			return i18n.Errorf(store.ErrInvalid, "lists.line-too-long", "line %d is longer than %d KiB", n, maxLineBytes>>10)
 		}
 	}
-	if trim(text) == "" {
+	if input.Trim(text) == "" {
 		return errEmpty
 	}
 	return nil
 }
 
-// trim takes off white space, and the invisible characters that come along when text is pasted.
-func trim(s string) string {
-	return strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
-}
-
 // isNote tells a comment or an empty line.
 func isNote(line string) bool {
-	line = trim(line)
+	line = input.Trim(line)
 	return line == "" || line[0] == '#'
 }
 
@@ -194,7 +191,7 @@ func mostly(text string, form *regexp.Regexp) bool {
 	for line := range strings.Lines(text) {
 		switch {
 		case isNote(line):
-		case form.MatchString(trim(line)):
+		case form.MatchString(input.Trim(line)):
 			lead++
 		case !isIndented(line):
 			lead--

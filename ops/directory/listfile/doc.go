@@ -13,6 +13,8 @@
 // Addresses stay as they were written. No message quotes a cell, because in a row that has slipped
 // any cell may be a password.
 //
+// A plain list of addresses (members.go) is read completely or not at all.
+//
 // What is written (write.go) is read back the same, and holds no formula for a spreadsheet.
 //
 // # Goroutines

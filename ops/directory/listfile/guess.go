@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
 	"github.com/quorumail/quorumail/store"
@@ -70,6 +71,7 @@ func (t *accountTable) beginsWithLogin(votes []map[string]int) bool {
 }
 
 func looksLike(cell string) string {
+	_, notSize := input.Size(word(cell))
 	switch {
 	case loneAddress.MatchString(cell):
 		return colAddress
@@ -77,7 +79,7 @@ func looksLike(cell string) string {
 		return looksSerial
 	case numberForm.MatchString(cell):
 		return looksUnclear
-	case sizeForm.MatchString(word(cell)) || oneOf(word(cell), "none default unlimited"):
+	case notSize == nil || oneOf(word(cell), "none default unlimited"):
 		return colQuota
 	case foreign.LooksOpaque(cell) || isPlaceholder(cell) && !nameForm().MatchString(cell):
 		return colPassword

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -26,7 +27,7 @@ func readJSON(text string) (*table, error) {
 	var document any
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
-	if strings.Count(text, ",") > maxJSONValues || decoder.Decode(&document) != nil || trim(text[decoder.InputOffset():]) != "" {
+	if strings.Count(text, ",") > maxJSONValues || decoder.Decode(&document) != nil || input.Trim(text[decoder.InputOffset():]) != "" {
 		return nil, errJSON
 	}
 	t := &table{format: "json"}
@@ -92,6 +93,6 @@ func flatten(fields map[string]string, name string, value any) {
 		}
 		fields[name] = strings.Join(texts, " ")
 	default:
-		fields[name] = trim(fmt.Sprint(v))
+		fields[name] = input.Trim(fmt.Sprint(v))
 	}
 }

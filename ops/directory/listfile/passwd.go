@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
 )
 
@@ -20,7 +21,7 @@ func readPasswd(text string, trustNames bool) List[Account] {
 	l := List[Account]{Format: "passwd"}
 	for i, line := range strings.Split(text, "\n") {
 		if !isNote(line) {
-			l.Entries = append(l.Entries, passwdAccount(i+1, trim(line), trustNames))
+			l.Entries = append(l.Entries, passwdAccount(i+1, input.Trim(line), trustNames))
 		}
 	}
 	return l

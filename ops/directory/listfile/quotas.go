@@ -2,7 +2,6 @@ package listfile
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,12 +15,7 @@ var productQuotaUnits = map[string]string{
 	"prohibitsendreceivequota": "b", "prohibitsendquota": "b", "zimbramailquota": "b", "disksizelimit": "k", "diskquota": "m",
 }
 
-var (
-	// exactBytes matches the end of Exchange's "49.5 GB (53,150,220,288 bytes)" in any locale.
-	exactBytes  = regexp.MustCompile(`(?i)\(([\d,.'\s\pZ]+)bytes?\)$`)
-	notDigit    = regexp.MustCompile(`\D`)
-	binaryUnits = strings.NewReplacer("kb", "k", "mb", "m", "gb", "g", "tb", "t")
-)
+var binaryUnits = strings.NewReplacer("kb", "k", "mb", "m", "gb", "g", "tb", "t")
 
 // findQuotaUnit finds the unit of bare numbers in the column of quotas.
 func (t *accountTable) findQuotaUnit() {
@@ -56,9 +50,7 @@ func (t *accountTable) isCPanel() bool {
 
 func (t *accountTable) readQuotas(a *Account, r row) {
 	quota := t.cell(r, colQuota)
-	if m := exactBytes.FindStringSubmatch(quota); m != nil {
-		quota = notDigit.ReplaceAllString(m[1], "") + "b"
-	} else if productQuotaUnits[t.key(colQuota)] != "" {
+	if productQuotaUnits[t.key(colQuota)] != "" {
 		quota = binaryUnits.Replace(strings.ToLower(quota))
 	}
 	var err error

@@ -8,25 +8,12 @@ import (
 	"unicode"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
 
-var (
-	namedAddress = regexp.MustCompile(`(?:"[^"]*"\s*|[^,;<>@\n]*)<([^<>]+)>`)
-	sizeForm     = regexp.MustCompile(`^(\d{1,18})(?:[.,](\d{1,2}))?([kmgt]i?b|[kmgtb])?$`)
-	headingUnit  = regexp.MustCompile(`[ _(\[]([kmgt]i?b|b)(?:ytes?)?[)\]]?$`)
-)
-
-// bareAddress takes off what mail programs and spreadsheets put around addresses.
-func bareAddress(s string) string {
-	return strings.TrimPrefix(trim(namedAddress.ReplaceAllString(s, " $1 ")), "mailto:")
-}
-
-// splitAddresses cuts at commas, semicolons and white space outside quotation marks.
-func splitAddresses(s string) []string { return listedAddress.FindAllString(bareAddress(s), -1) }
-
-var listedAddress = regexp.MustCompile(`(?:"[^"]*"|[^,;\s\pZ])+`)
+var headingUnit = regexp.MustCompile(`[ _(\[]([kmgt]i?b|b)(?:ytes?)?[)\]]?$`)
 
 // oneLine replaces line breaks and other kinds of spaces.
 func oneLine(s string) string {
@@ -56,27 +43,15 @@ func parseLimit(cell string, number func(string) (int64, error)) (*int64, error)
 	}
 }
 
-// sizeIn reads sizes such as "5GiB", "1,5 GB" and Dovecot's "500M". A bare number is of the unit; "": it is refused.
+// sizeIn is input.SizeIn with an error that does not quote the cell.
 func sizeIn(unit string) func(string) (int64, error) {
 	return func(text string) (int64, error) {
-		errSize := i18n.Errorf(nil, "lists.invalid-quota",
-			`invalid quota: use a size with a unit and no thousands separators, such as 500MiB or 1.5GB, or "none"`)
-		m := sizeForm.FindStringSubmatch(text)
-		if m == nil || m[3]+unit == "" {
-			return 0, errSize
-		}
-		name := cmp.Or(m[3], unit)
-		if !strings.HasSuffix(name, "b") {
-			name += "ib"
-		}
-		if m[2] == "" {
-			return store.ParseSize(m[1] + name)
-		}
-		hundredths, err := store.ParseSize(m[1] + (m[2] + "0")[:2] + name)
+		n, err := input.SizeIn(text, unit)
 		if err != nil {
-			return 0, errSize
+			return 0, i18n.Errorf(nil, "lists.invalid-quota",
+				`invalid quota: use a size with a unit and no thousands separators, such as 500MiB or 1.5GB, or "none"`)
 		}
-		return hundredths / 100, nil
+		return n, nil
 	}
 }
 

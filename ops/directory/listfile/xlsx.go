@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -98,7 +99,7 @@ func (s sheet) clean(encoding string) error {
 	for i := range s.rows {
 		r := &s.rows[i]
 		for j, cell := range r.cells {
-			r.cells[j] = trim(repair.Apply(norm.NFC.String(cell)))
+			r.cells[j] = input.Trim(repair.Apply(norm.NFC.String(cell)))
 		}
 		r.cells = withoutEmptyEnd(r.cells)
 	}
@@ -158,7 +159,7 @@ func readSheet(f *excelize.File, name string, budget *int) (rows []row, err erro
 		if *budget--; *budget < 0 || len(r.cells) > maxColumns || len(rows) > MaxLines {
 			return nil, errWorkbookTooLarge
 		}
-		if trim(strings.Join(r.cells, "")) != "" && !strings.HasPrefix(r.at(0), "#TYPE ") {
+		if input.Trim(strings.Join(r.cells, "")) != "" && !strings.HasPrefix(r.at(0), "#TYPE ") {
 			rows = append(rows, r)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/input"
 )
 
 // zimbraDownloadHeadings name the columns of the CSV file that Zimbra's admin console downloads.
@@ -41,7 +43,7 @@ var (
 func isZmprov(text string) bool {
 	begun := false
 	for line := range strings.Lines(text) {
-		if line = trim(line); begun && !isNote(line) {
+		if line = input.Trim(line); begun && !isNote(line) {
 			return zmprovValue.MatchString(line)
 		}
 		begun = begun || zmprovStart.MatchString(line)
@@ -56,7 +58,7 @@ func readZmprov(text string, attributes []zmprovAttribute, known headings) *tabl
 	// after a signature or a script is therefore a part of that text.
 	lastText := ""
 	for i, line := range strings.Split(text, "\n") {
-		line = trim(line)
+		line = input.Trim(line)
 		if m := zmprovStart.FindStringSubmatch(line); m != nil {
 			kind := map[string]string{"name": "account", "distributionlist": "group"}[strings.ToLower(m[1])]
 			t.rows = append(t.rows, row{line: i + 1, cells: append([]string{m[2], kind}, make([]string, len(attributes))...)})

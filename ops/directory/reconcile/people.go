@@ -9,6 +9,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -96,14 +97,13 @@ func displayName(s string) string {
 func ParseQuota(text string) (bytes int64, err error) {
 	size, inKiB := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), "*:storage=")
 	size = strings.TrimPrefix(size, "*:bytes=")
-	switch unit := strings.TrimLeft(size, "0123456789 "); {
+	switch {
 	case size == "-1":
 		return store.Unlimited, nil
-	case unit == "" && inKiB:
-		size += "KiB"
-	case len(unit) == 1 && unit != "b":
-		size += "iB"
+	case inKiB:
+		bytes, err = input.SizeIn(size, "k")
+	default:
+		bytes, err = input.Size(size)
 	}
-	bytes, err = store.ParseSize(size)
 	return cmp.Or(bytes, store.Unlimited), err
 }

@@ -39,7 +39,7 @@ func ImportCalendarFile(ctx context.Context, node Node, r admin.CalendarImportRe
 
 // ImportContactFile is ImportCalendarFile for a file of vCards, or a CSV file of contacts.
 func ImportContactFile(ctx context.Context, node Node, r admin.ContactImportRequest, file []byte) (admin.ImportedItems, error) {
-	cards, err := vcard.Split(file)
+	cards, warnings, err := vcard.SplitWithWarnings(file)
 	if problem, ok := errors.AsType[*vcard.Problem](err); ok {
 		return admin.ImportedItems{}, explainProblem(problem)
 	} else if err != nil {
@@ -49,7 +49,25 @@ func ImportContactFile(ctx context.Context, node Node, r admin.ContactImportRequ
 	for i, card := range cards {
 		objects[i].Data = card
 	}
-	return importCards(ctx, node, r, objects)
+	res, err := importCards(ctx, node, r, objects)
+	for _, w := range warnings {
+		res.Warnings = append(res.Warnings, fmt.Sprintf("line %d: %s", w.Line, explainWarning(w)))
+	}
+	return res, err
+}
+
+func explainWarning(w vcard.Warning) string {
+	switch w.Code {
+	case "badDate":
+		return fmt.Sprintf("the birthday %q is not a valid date, and is kept in the note", w.Text)
+	case "ambiguousDate":
+		return fmt.Sprintf("the birthday %q does not show which number is the month, and is kept in the note", w.Text)
+	case "badAddress":
+		return fmt.Sprintf("%q is not an email address, and is kept in the note", w.Text)
+	case "skippedRow":
+		return fmt.Sprintf("%q has no name, email address or phone number, and is not imported", w.Text)
+	}
+	return "further warnings are not listed"
 }
 
 // explainProblem says what is wrong with a file of contacts.

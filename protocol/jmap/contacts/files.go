@@ -32,6 +32,7 @@ type parseResult struct {
 	AccountID     string          `json:"accountId"`
 	List          []parsedContact `json:"list"`
 	OmittedPhotos int             `json:"omittedPhotos"`
+	Warnings      []vcard.Warning `json:"warnings,omitempty"`
 	Problem       *vcard.Problem  `json:"problem,omitempty"`
 }
 
@@ -67,7 +68,7 @@ func parseFile(ctx context.Context, c *jmapd.Call, args *parseArgs) (*parseResul
 	for _, card := range file.Cards {
 		res.List = append(res.List, parsedContact{Card: card, Groups: card.Groups})
 	}
-	res.OmittedPhotos = file.OmittedPhotos
+	res.OmittedPhotos, res.Warnings = file.OmittedPhotos, file.Warnings
 	return res, nil
 }
 

@@ -36,7 +36,7 @@ func addMailingList(p *page, list, member string) {
 	p.goTo("mailing-lists")
 	p.press("Add mailing list", "Thêm danh sách thư")
 	p.fill(p.say("Address", "Địa chỉ"), list)
-	p.fill(p.say("Members", "Thành viên"), member)
+	p.fill(p.say("Members", "Thành viên"), `"Le, An" <`+member+">")
 	p.fill(p.say("Owners", "Chủ danh sách"), p.address)
 	p.submit()
 	p.rowAction(list, "Members", "Thành viên")

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/internal/resource"
 	"github.com/quorumail/quorumail/store"
 )
@@ -54,7 +55,7 @@ func (o *object) number(name string) int64 {
 	if o.text(name) == "none" {
 		return store.Unlimited
 	}
-	n, _ := store.ParseSize(o.text(name)) // 0 for the default; other values were validated
+	n, _ := input.Size(o.text(name)) // 0 for the default; other values were validated
 	return n
 }
 

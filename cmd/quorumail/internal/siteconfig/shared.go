@@ -36,11 +36,6 @@ func normalizeMember(member string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// "reed" and "edit" consist of valid letters, which include the right to delete mail. Letters in
-	// another order than the standard one count only if they include the basic rights l and r.
-	if rights != words[0] && !(strings.Contains(words[0], "l") && strings.Contains(words[0], "r")) {
-		return "", fmt.Errorf(`%q is not valid: use read, write, all, or RFC 4314 letters in the order "lrswipkxtea"`, words[0])
-	}
 	words[0] = rights
 	return who + ": " + strings.Join(words, ", "), nil
 }

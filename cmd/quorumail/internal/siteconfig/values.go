@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/input"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -59,7 +60,7 @@ func domain(s string) (string, error) {
 }
 
 func parseAddress(s string) (smtp.Address, error) {
-	a, err := smtp.ParseAddress(s)
+	a, err := smtp.ParseAddress(input.BareAddress(s))
 	if err != nil {
 		return a, fmt.Errorf("cannot use %q: %w", s, err)
 	}
@@ -104,7 +105,7 @@ func (u unit) domainLimit(s string) (string, error) {
 	if strings.EqualFold(s, "none") || strings.EqualFold(s, "unlimited") {
 		return "none", nil
 	}
-	n, err := store.ParseSize(s)
+	n, err := input.Size(s)
 	switch {
 	case u == countUnit && (err != nil || strings.Trim(s, "0123456789") != ""):
 		return "", fmt.Errorf(`%q is not valid: use a whole number or "none"`, s)

@@ -69,6 +69,9 @@ func (f probeFacts) lookUp(root *cobra.Command, key string) {
 		if kind == "command" {
 			f[key] = ""
 		} else if flag := cmd.Flag(flagName); flag != nil {
+			if flag.Value.Type() == "stringSlice" && flag.DefValue == "" {
+				flag.DefValue = "[]" // two spellings of the empty list
+			}
 			f[key] = fmt.Sprintf("%s, default %s", flag.Value.Type(), flag.DefValue)
 			if flag.Shorthand != "" {
 				f["shorthand "+path+" -"+flag.Shorthand+" for --"+flagName] = ""
@@ -76,6 +79,9 @@ func (f probeFacts) lookUp(root *cobra.Command, key string) {
 		}
 	case "setting":
 		if s, err := config.FindSetting(name); err == nil {
+			if flag.Value.Type() == "stringSlice" && flag.DefValue == "" {
+				flag.DefValue = "[]" // two spellings of the empty list
+			}
 			f[key] = fmt.Sprintf("%s, default %s", s.Type, s.Default)
 		}
 	case "value":

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/directory/listfile"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -181,6 +182,8 @@ type changeArgs struct {
 	Add       []string `json:"add"`
 	Remove    []string `json:"remove"`
 	Resume    []string `json:"resume"`
+	AddText   string   `json:"addText"`  // more members, as the owner typed or pasted them
+	Language  string   `json:"language"` // of the error about AddText
 }
 
 func (s *Service) changeOwnMembers(ctx context.Context, c *jmapd.Call, a *changeArgs) (none struct{}, err error) {
@@ -188,6 +191,14 @@ func (s *Service) changeOwnMembers(ctx context.Context, c *jmapd.Call, a *change
 	if err != nil {
 		return none, err
 	}
+	if err := c.Memory().Grow(min(64*int64(len(a.AddText)), 32<<20)); err != nil { // its lines, cells and words
+		return none, err
+	}
+	typed, err := listfile.ReadAddressField(a.AddText)
+	if err != nil {
+		return none, &jmap.MethodError{Type: "invalidAddresses", Description: i18n.FromError(err).In(a.Language)}
+	}
+	a.Add = append(a.Add, typed...)
 	err = s.read(ctx, func(v *state.View) error {
 		if err := checkOwnerAdds(v, l, a.Add); err != nil {
 			return err

@@ -28,6 +28,7 @@ export interface Methods {
   'account.show': { request: AccountRequest; response: Account };
   'account.token.add': { request: AccountTokenRequest; response: AccountToken };
   'account.unlock': { request: AccountRequest; response: Empty };
+  'address.parse': { request: AddressTextInput; response: string[] | null };
   'alert.show': { request: EmptyInput; response: Alerts };
   'alert.test': { request: EmptyInput; response: Alerts };
   'alert.webhook': { request: WebhookRequest; response: Alerts };
@@ -489,6 +490,10 @@ export type AddressBookRequest = {
 export type AddressRequest = {
   address?: string;
   id?: string;
+};
+
+export type AddressTextInput = {
+  text?: string;
 };
 
 export type Alerts = {
@@ -1340,6 +1345,7 @@ export type ImportedItems = {
   refused?: RefusedItem[];
   unchanged: number;
   updated: number;
+  warnings?: string[];
 };
 
 export type ImportedMessage = {

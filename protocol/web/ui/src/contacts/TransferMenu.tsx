@@ -85,7 +85,7 @@ function ImportDialog({ close }: { close: () => void }) {
   );
 }
 
-const Report = ({ added, existing, omittedPhotos, failures }: Outcome) => (
+const Report = ({ added, existing, omittedPhotos, failures, warnings }: Outcome) => (
   <>
     <p>
       <b>{files.added(added)}</b> {existing > 0 && files.existing(existing)}{' '}
@@ -94,6 +94,9 @@ const Report = ({ added, existing, omittedPhotos, failures }: Outcome) => (
     {failures.length > 0 && <p class="field-error">{files.failures(failures.length)}</p>}
     {failures.slice(0, maxShownFailures).map(failure => (
       <p key={failure}>{failure}</p>
+    ))}
+    {warnings.map(warning => (
+      <p key={warning}>{warning}</p>
     ))}
   </>
 );

@@ -12,9 +12,16 @@ interface Contact {
   groups?: string[];
 }
 
+interface Warning {
+  code: 'badDate' | 'ambiguousDate' | 'badAddress' | 'skippedRow' | 'moreWarnings';
+  line: number;
+  text: string;
+}
+
 interface Parsed {
   list: Contact[];
   omittedPhotos: number;
+  warnings?: Warning[];
   problem?: { code: 'encoding' | 'format' | 'tooLarge' } | { code: 'quote' | 'incomplete'; line: number };
 }
 
@@ -23,17 +30,19 @@ export interface Outcome {
   existing: number;
   omittedPhotos: number;
   failures: string[];
+  warnings: string[];
 }
 
 /** Small enough for one request, even with photos. */
 const cardsPerCall = 200;
 
 export async function importFile(file: File, onProgress: (fraction: number) => void): Promise<Outcome> {
-  const { list, omittedPhotos, problem } = await call<Parsed>('ContactFile/parse', {
+  const { list, omittedPhotos, problem, ...rest } = await call<Parsed>('ContactFile/parse', {
     blobId: (await upload(file)).blobId,
   });
   if (problem) throw new Error('line' in problem ? files[problem.code](String(problem.line)) : files[problem.code]);
-  if (!list.length) throw new Error(files.empty);
+  const warnings = (rest.warnings ?? []).map(({ code, line, text }) => files[code](String(line), text));
+  if (!list.length && !warnings.length) throw new Error(files.empty);
   const fresh = newCards(list, await loadCards());
   const failures: string[] = [];
   for (let at = 0; at < fresh.length; at += cardsPerCall) {
@@ -42,7 +51,13 @@ export async function importFile(file: File, onProgress: (fraction: number) => v
   }
   await loadCards();
   await addToGroups(list);
-  return { added: fresh.length - failures.length, existing: list.length - fresh.length, omittedPhotos, failures };
+  return {
+    added: fresh.length - failures.length,
+    existing: list.length - fresh.length,
+    omittedPhotos,
+    failures,
+    warnings,
+  };
 }
 
 /** Contacts with the same name, addresses and numbers are one, even if a file has lost their uids. */

@@ -1,8 +1,9 @@
 // The members of a mailing list that the user owns.
 import { useState } from 'preact/hooks';
 import { call, JmapError } from '../core/jmap';
+import { language } from '../core/preferences';
 import { common } from '../core/words';
-import { Button, Form, fail, Pending, Section, TextField, toast, useLoad } from '../kit';
+import { Button, Form, fail, Pending, Section, TextArea, TextField, toast, useLoad } from '../kit';
 import { t } from './words';
 
 interface Member {
@@ -20,6 +21,7 @@ interface Found {
 
 function translate(error: unknown): never {
   const type = error instanceof JmapError && error.type;
+  if (type === 'invalidAddresses') throw new Error((error as Error).message); // the server has translated it
   throw type === 'forbidden' || type === 'invalidArguments' || type === 'tooLarge' ? new Error(t[type]) : error;
 }
 
@@ -37,21 +39,22 @@ export function Members({ address, ownStatus, onChange }: Props) {
   if (!loaded.value) return <Pending of={loaded} />;
   const { list, total, mayChange, mayAddExternal } = loaded.value;
 
-  async function change(what: Partial<Record<'add' | 'remove' | 'resume', string[]>>) {
+  async function change(what: { addText?: string; language?: string; remove?: string[]; resume?: string[] }) {
     await call('MailingList/changeMembers', { address, ...what }).catch(translate);
     toast(common.saved);
     loaded.reload();
     onChange();
   }
   async function add() {
-    await change({ add: added.split(/[\s,;]+/).filter(Boolean) });
+    await change({ addText: added, language: language.value });
     setAdded('');
   }
   return (
     <Section title={t.membersOf(address)} hint={mayChange ? undefined : t.fromDirectory}>
       {mayChange && (
         <Form action={common.add} onSubmit={add}>
-          <TextField
+          <TextArea
+            rows={2}
             label={t.add}
             hint={mayAddExternal ? t.addExternalHint : t.addHint}
             inputMode="email"

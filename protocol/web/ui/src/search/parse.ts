@@ -1,5 +1,6 @@
 // What is typed into the search field, as a filter of RFC 8621 §4.4.1. Marks and letter case are the server's business.
 import { fold } from '../core/format';
+import { parseSize } from '../core/size';
 import { lineage, mailboxLabel, ownerPrefix, shortName, wholeTree } from '../core/mailboxes';
 import { common, words } from '../core/words';
 import { labels, labelsLoaded } from '../labels/labels';
@@ -43,8 +44,8 @@ function ago(value: string): string {
 }
 
 function bytes(value: string): number {
-  const [, count, unit] = /^(\d{1,10}(?:\.\d+)?)([kmg]?)b?$/.exec(value.toLowerCase().replace(',', '.')) ?? refuse(value, '500K, 5M');
-  return Math.round(+count * 1024 ** ['', 'k', 'm', 'g'].indexOf(unit));
+  const size = parseSize(value);
+  return Number.isNaN(size) ? refuse(value, '500K, 5M') : size;
 }
 
 function folderNamed(name: string) {

@@ -47,6 +47,9 @@ export function parseAddresses(text: string): Address[] {
 
 function parsePiece(piece: string): Address[] {
   const bracketed = /^(.*)<([^<>]+)>?$/.exec(piece);
+  // In "a@example.org Binh <b@example.org>", the first address is no part of the name.
+  const [, first, rest] = /^([^\s"'<]+@[^\s<]+)\s+(.*<.*)$/.exec(piece) ?? [];
+  if (first && !rest.startsWith('<')) return [...parsePiece(first), ...parsePiece(rest)];
   if (bracketed) return [{ name: unquote(bracketed[1]), email: bracketed[2].trim() }];
   const words = piece.split(/\s+/);
   const emails = words.filter(word => word.includes('@'));

@@ -1,18 +1,18 @@
 // For somebody who is ill or has left, and cannot set these themselves.
 import type { Forwarding, Vacation } from '../api.gen';
-import { ActionButton, askForm, change, Checkbox, Facts, listOf, read, Section, Show, terms, TextArea, TextField, useFresh, verbatim, when } from '../kit';
+import { ActionButton, askForm, change, Checkbox, Facts, addressesOf, addressLines, read, Section, Show, terms, TextArea, TextField, useFresh, verbatim, when } from '../kit';
 import { t } from './words';
 
 const editForwarding = ({ account, addresses, keep_copy }: Forwarding) => askForm({
   title: t.forwarding,
-  initial: { addresses: addresses?.join('\n') ?? '', keep_copy: keep_copy || !addresses?.length },
+  initial: { addresses: addressLines(addresses ?? []), keep_copy: keep_copy || !addresses?.length },
   fields: field => (
     <>
       <TextArea label={t.forwardTo} hint={terms.onePerLine} rows={3} {...verbatim} {...field('addresses')} />
       <Checkbox label={t.keepCopy} {...field('keep_copy')} />
     </>
   ),
-  submit: values => change('forward.set', { account, ...values, addresses: listOf(values.addresses) }),
+  submit: async values => change('forward.set', { account, ...values, addresses: await addressesOf(values.addresses) }),
 });
 
 const localTime = (time?: string) => (time ? new Date(Date.parse(time) - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 16) : '');

@@ -1,6 +1,7 @@
 // What can be done with an account.
 import { number, size } from '../../core/format';
 import { go } from '../../core/router';
+import { parseSize } from '../../core/size';
 import { common } from '../../core/words';
 import type { Account } from '../api.gen';
 import { AddressFields, chosenAddress, domainChoices } from '../domains/address';
@@ -22,14 +23,14 @@ function makePassword(): string {
 }
 
 // The API has 0 for the default and -1 for no limit; people leave the field empty, or write 0.
-export const quotaText = (quota: number, unit: number) => (quota ? String(unit > 1 ? +(Math.max(0, quota) / unit).toPrecision(4) : Math.max(0, quota)) : '');
+export const quotaText = (quota: number, unit: number) => (quota ? String(unit > 1 ? (Math.max(0, quota) / unit).toLocaleString('en', quota < unit ? { maximumSignificantDigits: 4 } : { maximumFractionDigits: 2, useGrouping: false }) : Math.max(0, quota)) : '');
 
 export function quotaOf(text: string, unit: number): number {
   if (!text.trim()) return 0;
   // In a count, a dot or a comma can only stand between thousands.
-  const amount = Number(unit > 1 ? text.replace(',', '.').replace(/(?<=\d)\s*g(i?b)?\s*$/i, '') : text.replace(/[., ](?=\d{3})/g, ''));
-  if (amount < 0 || !Number.isSafeInteger(Math.ceil(amount * unit))) throw new Error(t.noNumber(text));
-  return Math.ceil(amount * unit) || -1;
+  const amount = unit > 1 ? parseSize(text, 'g') : Number(text.replace(/[., ](?=\d{3})/g, ''));
+  if (amount < 0 || !Number.isSafeInteger(amount)) throw new Error(t.noNumber(text));
+  return amount || -1;
 }
 
 const PasswordField = ({ field }: { field: PartBinder<{ password: string }> }) => (

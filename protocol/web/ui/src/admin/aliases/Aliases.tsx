@@ -4,7 +4,7 @@ import { common, words } from '../../core/words';
 import type { Alias } from '../api.gen';
 import { AddressFields, chosenAddress, domainChoices } from '../domains/address';
 import {
-  AddButton, askForm, Badge, change, changed, confirmRemoval, listOf, Noted, Show, Table, terms, TextArea, TextField, useRead, verbatim, type AdminScreen, type PartBinder,
+  AddButton, askForm, Badge, change, changed, confirmRemoval, addressesOf, addressLines, Noted, Show, Table, terms, TextArea, TextField, useRead, verbatim, type AdminScreen, type PartBinder,
 } from '../kit';
 
 const t = words('admin.aliases', {
@@ -45,7 +45,7 @@ async function add(kind: Kind) {
     action: common.add,
     initial: { local: '', domain: domains[0], targets: '', description: '' },
     fields: field => <><AddressFields field={field} domains={domains} /><Fields kind={kind} field={field} /></>,
-    submit: values => change(`${kind}.add`, { address: chosenAddress(values), targets: listOf(values.targets), description: values.description }),
+    submit: async values => change(`${kind}.add`, { address: chosenAddress(values), targets: await addressesOf(values.targets), description: values.description }),
   });
 }
 
@@ -53,12 +53,13 @@ const without = (these: string[], those: string[]) => these.filter(one => !those
 
 const edit = (kind: Kind, { address, description }: Alias, targets: string[]) => askForm({
   title: address,
-  initial: { targets: targets.join('\n'), description },
+  initial: { targets: addressLines(targets), description },
   fields: field => <Fields kind={kind} field={field} />,
   // Only the difference is sent, so that a member whom somebody else has added meanwhile stays.
-  submit: values => change(`${kind}.set`, {
-    address, add: without(listOf(values.targets), targets), remove: without(targets, listOf(values.targets)), ...changed({ description }, { description: values.description }),
-  }),
+  async submit(values) {
+    const typed = await addressesOf(values.targets);
+    return change(`${kind}.set`, { address, add: without(typed, targets), remove: without(targets, typed), ...changed({ description }, { description: values.description }) });
+  },
 });
 
 const shownTargets = 4;

@@ -5,10 +5,10 @@ import type { ErasureItem, ErasureReport, ErasureRequest } from '../api.gen';
 import {
   ActionButton,
   type AdminScreen,
+  addressesOf,
   askForm,
   callOnce,
   Form,
-  listOf,
   Section,
   Table,
   TextField,
@@ -50,7 +50,7 @@ function Erasure() {
   const [shown, show] = useState<{ request: Previewed; report: ErasureReport }>();
   async function preview() {
     show(undefined);
-    const request = { address: values.address, also: listOf(values.also), id: Number(values.id) };
+    const request = { address: values.address, also: await addressesOf(values.also), id: Number(values.id) };
     const report = await callOnce('account.erase.preview', request, patienceMs);
     show({ request: { ...request, address: report.address, id: report.id }, report });
   }

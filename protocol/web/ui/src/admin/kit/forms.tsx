@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { ask, confirm, Dialog, Form, TextField, toast } from '../../kit';
-import { change, type Method, type RequestOf } from './api';
+import { change, type Method, read, type RequestOf } from './api';
 import { terms } from './words';
 
 /** For addresses and other names that neither a phone nor a browser may improve. */
@@ -79,6 +79,12 @@ export const confirmByName = (name: string, consequence: string, remove: () => P
 
 /** Addresses or names, as they are typed or pasted: apart by lines, spaces, commas or semicolons. */
 export const listOf = (text: string) => text.split(/[\s,;]+/).filter(Boolean);
+
+/** Has the node read typed or pasted addresses. It refuses what it does not understand. */
+export const addressesOf = async (text: string) => (text.trim() ? read('address.parse', { text }) : []);
+
+/** Writes addresses for `addressesOf`. Brackets keep an unusual one from being read as a comment. */
+export const addressLines = (addresses: string[]) => addresses.map(one => (/^[#/']|\|/.test(one) ? `<${one}>` : one)).join('\n');
 
 /** What is being typed, once the typing has paused. */
 export function useSettled<T>(value: T): T {

@@ -3,11 +3,11 @@ import { common } from '../../core/words';
 import type { MailingListMember } from '../api.gen';
 import {
   AddButton,
+  addressesOf,
   ask,
   askForm,
   change,
   Dialog,
-  listOf,
   Noted,
   Show,
   Table,
@@ -33,7 +33,7 @@ const add = (address: string) =>
     action: common.add,
     initial: { members: '' },
     fields: field => <TextArea label={t.members} required {...verbatim} {...field('members')} />,
-    submit: values => change('mailing-list.members', { address, add: listOf(values.members) }),
+    submit: async values => change('mailing-list.members', { address, add: await addressesOf(values.members) }),
   });
 
 function Members({ address }: { address: string }) {

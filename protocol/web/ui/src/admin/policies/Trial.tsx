@@ -1,7 +1,7 @@
 // Trying a message against the rules.
 import { useState } from 'preact/hooks';
 import type { RuleVerdict } from '../api.gen';
-import { Dialog, Form, listOf, Noted, read, Select, Table, TextArea, TextField, useFields, verbatim } from '../kit';
+import { Dialog, Form, addressesOf, Noted, read, Select, Table, TextArea, TextField, useFields, verbatim } from '../kit';
 import { actions, directions, fields, t, verdicts } from './words';
 
 const maxFileBytes = 10 << 20;
@@ -21,7 +21,7 @@ export function Trial({ close }: { close: () => void }) {
     setVerdict(undefined);
     if (file && file.size > maxFileBytes) throw new Error(t.tooLarge);
     const message = await base64(file ?? new Blob([`From: ${from}\nTo: ${to}\nSubject: ${subject}\nContent-Type: text/plain; charset=utf-8\n\n${body}\n`]));
-    setVerdict(await read('policy.try', { message, from, to: listOf(to), client: client.trim(), direction }));
+    setVerdict(await read('policy.try', { message, from, to: await addressesOf(to), client: client.trim(), direction }));
   }
   return (
     <Dialog title={t.trial} wide onClose={close}>

@@ -2,6 +2,8 @@
 import { common } from '../../core/words';
 import { AddressFields, chosenAddress, domainChoices } from '../domains/address';
 import {
+  addressesOf,
+  addressLines,
   askForm,
   type Binder,
   Checkbox,
@@ -24,10 +26,14 @@ const isNumber = (f: Field) => f.type === 'int' || f.type === 'uint64';
 
 function textOf(f: Field, value: unknown): string {
   if (f.type === 'bool') return String(!!value);
+  if (hasAddresses(f)) return addressLines((value as string[] | undefined) ?? []);
   return Array.isArray(value) ? value.join(', ') : String(value ?? '');
 }
 
-function parse(f: Field, text: string): unknown {
+const hasAddresses = (f: Field) => f.type === 'list' && (f.format === 'address' || f.format === 'any-address');
+
+async function parse(f: Field, text: string): Promise<unknown> {
+  if (hasAddresses(f)) return addressesOf(text);
   if (f.type === 'bool') return text === 'true';
   if (f.type === 'list') return f.format ? listOf(text) : text.split(',').flatMap(entry => entry.trim() || []);
   if (isNumber(f)) return Number(text);
@@ -36,6 +42,9 @@ function parse(f: Field, text: string): unknown {
 
 const byName = <T,>(fields: Field[], value: (f: Field) => T) => Object.fromEntries(fields.map(f => [f.name, value(f)]));
 
+const parseAll = async (fields: Field[], texts: Texts): Promise<Values> =>
+  Object.fromEntries(await Promise.all(fields.map(async f => [f.name, await parse(f, texts[f.name])])));
+
 const optionsOf = (f: Field) => (f.choices ?? []).map((c): [string, string] => [c.value, translate(c.label)]);
 
 function Input({ f, field, editing }: { f: Field; field: Binder<Texts>; editing?: boolean }) {
@@ -43,6 +52,7 @@ function Input({ f, field, editing }: { f: Field; field: Binder<Texts>; editing?
   const hint = keeps ? t.keep : translate(f.hint, f.type === 'list' && !f.choices ? t.commas : '');
   const props = { label: translate(f.label), hint, ...field(f.name) };
   const required = !keeps && (f.required || f.key || !!f.default);
+  if (hasAddresses(f)) return <TextArea rows={2} required={required} {...verbatim} {...props} />;
   if (f.type === 'bool')
     return <Checkbox {...props} value={props.value === 'true'} onValue={on => props.onValue(String(on))} />;
   if (f.choices && f.type === 'list') {
@@ -104,7 +114,7 @@ export async function add(resource: Resource, existing: Values[]) {
         key.format === 'new-address' ? chosenAddress({ local, domain }) : domain || local.trim().toLowerCase();
       // "set" may find an object that is newer than the list, or spelled differently: empty fields must not erase it.
       const given = inputs.filter(f => resource.add || !f.kept || texts[f.name]);
-      const request = { [key.name]: name, ...byName(given, f => parse(f, texts[f.name])) };
+      const request = { [key.name]: name, ...(await parseAll(given, texts)) };
       if (existing.some(row => nameOf(resource, row) === nameOf(resource, request))) throw new Error(t.exists);
       return send(verb, request);
     },
@@ -122,9 +132,9 @@ export function edit(resource: Resource, row: Values) {
     title: nameOf(resource, row),
     initial,
     fields: field => inputs.map(f => <Input key={f.name} f={f} field={field} editing />),
-    submit(texts) {
+    async submit(texts) {
       const changed = inputs.filter(f => !f.kept || texts[f.name] !== initial[f.name]);
-      return send(resource.set, { ...keysOf(resource, row), ...byName(changed, f => parse(f, texts[f.name])) });
+      return send(resource.set, { ...keysOf(resource, row), ...(await parseAll(changed, texts)) });
     },
   });
 }

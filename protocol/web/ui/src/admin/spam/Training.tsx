@@ -3,11 +3,11 @@ import { number } from '../../core/format';
 import type { SpamStatus } from '../api.gen';
 import {
   ActionButton,
+  addressesOf,
   askForm,
   Badge,
   Checkbox,
   change,
-  listOf,
   Section,
   Table,
   TextArea,
@@ -55,7 +55,8 @@ async function learnFromAccounts() {
         {!all && <TextArea label={t.accounts} hint={terms.onePerLine} required {...verbatim} {...field('accounts')} />}
       </>
     ),
-    submit: ({ all, accounts }) => change('spam.learn-accounts', all ? { all } : { accounts: listOf(accounts) }),
+    submit: async ({ all, accounts }) =>
+      change('spam.learn-accounts', all ? { all } : { accounts: await addressesOf(accounts) }),
   });
   if (queued) toast(t.queued(queued.spam, queued.ham));
 }
