@@ -52,6 +52,10 @@ type Message struct {
 	PassedBy string
 	// List is the mailing list that sends this copy to a member, for Mail.Sign; "": it is no such copy.
 	List string
+	// FromRewritten tells Mail.Sign that From has been replaced by an address in the domain of PassedBy.
+	FromRewritten bool
+	// Unconverted reads a forwarded message as it was before its conversion, for Mail.Sign; nil: there was none.
+	Unconverted func(context.Context) (io.ReadCloser, error)
 	// Open reads its bytes as they are stored; for a Judge, below our own trace fields. It may be called more than once.
 	Open func(context.Context) (io.ReadCloser, error)
 	// LastWord is called by a Sender that has sent all of the message but its end, and says whether the end may go out to these recipients: from then on

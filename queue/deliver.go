@@ -22,9 +22,10 @@ func (m *Manager) deliver(ctx contexts, items []*activeEntry, end *jobResult) er
 	m.cfg.Metrics.AttemptSeconds.Observe(time.Since(begin).Seconds())
 	end.note(outs)
 	list, how, failed := a.results(ctx.working, ctx.writing, items, outs)
-	m.countBounces(ctx.writing, list, how)
 	i := -1
-	return errors.Join(m.recordOutcomes(ctx.writing, m.decideAll(list, func(*activeEntry) Outcome { i++; return how[i] })), failed)
+	decided := m.decideAll(list, func(*activeEntry) Outcome { i++; return how[i] })
+	m.countBounces(ctx.writing, list, how, decided)
+	return errors.Join(m.recordOutcomes(ctx.writing, decided), failed)
 }
 
 // note takes from outcomes what they say of their destination: it was reached if it was for one of them.

@@ -15,7 +15,7 @@ type Lists interface {
 	// Process works on an entry that is addressed to a list. It returns nil if it has ended or held
 	// the entry itself. After an error it is called again.
 	Process(ctx context.Context, m *Message, e *storepb.QueueEntry, split Splitter) (*ListOutcome, error)
-	// Failed is called when a remote server has permanently rejected a member's copy. It may be called twice.
+	// Failed is called when a member's copy was permanently rejected or has expired. It may be called twice.
 	Failed(ctx context.Context, e *storepb.QueueEntry, o Outcome) error
 }
 
@@ -86,13 +86,17 @@ func (m *Manager) askLists(ctx context.Context, msg *Message, e *storepb.QueueEn
 
 // countBounces tells the lists of members' copies that have failed. No mail depends on it, so an
 // error is only logged.
-func (m *Manager) countBounces(ctx context.Context, items []*activeEntry, outcomes []Outcome) {
+func (m *Manager) countBounces(ctx context.Context, items []*activeEntry, outcomes []Outcome, decided []*storepb.QueueOutcome) {
 	for i, it := range items {
-		if m.cfg.Lists == nil || !isMemberCopy(it.entry) || outcomes[i].Result != store.AttemptFailed {
+		if m.cfg.Lists == nil || !isMemberCopy(it.entry) || store.AttemptResult(decided[i].Result) != store.AttemptFailed {
 			continue
 		}
+		o := outcomes[i]
+		if o.Result != store.AttemptFailed { // the queue has given up, which does not blame the address
+			o = Outcome{Result: store.AttemptFailed, Status: "5.4.7", Reason: decided[i].Reason}
+		}
 		ctx, cancel := context.WithTimeout(ctx, countBounceTime)
-		if err := m.cfg.Lists.Failed(ctx, it.entry, outcomes[i]); err != nil {
+		if err := m.cfg.Lists.Failed(ctx, it.entry, o); err != nil {
 			m.cfg.Logger.Warn("failed to count a bounce of a list member", "list", it.entry.Original, "member", it.entry.Address, "err", err)
 		}
 		cancel()

@@ -28,6 +28,9 @@ type Mail struct {
 	Protect func(ctx context.Context, p route.Plan, r *remote.Route) error
 	// MemberCopy returns a mailing list's post as one member gets it; nil: all get it as it is stored. An error defers the message.
 	MemberCopy func(ctx context.Context, m *Message, e *storepb.QueueEntry) (*Message, error)
+	// RewriteFrom is shown a forwarded message that had to be converted for a server. It returns m, or
+	// a copy with another From if DMARC would now fail; nil: From stays. An error defers the message.
+	RewriteFrom func(ctx context.Context, m *Message, converted func(context.Context) (io.ReadCloser, error)) (*Message, error)
 }
 
 // Destination implements Sender: a smarthost for all domains that are routed through it, else a domain.
@@ -119,11 +122,14 @@ func (s *Mail) hand(ctx context.Context, plan route.Plan, m *Message, passed str
 	if err != nil {
 		return all(entries, localError(err))
 	}
+	forwarded := *m
+	forwarded.PassedBy = passed
 	if plan.Split {
 		// The ARC seal keeps our verdict on the sender for mail that the old server passes back.
-		msg.Sign = s.signer(m, cmp.Or(passed, entries[0].Address))
+		forwarded.PassedBy = cmp.Or(passed, entries[0].Address)
 		msg.Prefix = fmt.Appendf(msg.Prefix, "%s: %s\r\n", smtp.RelayedField, entries[0].Address)
 	}
+	msg = s.withContent(msg, &forwarded)
 	to, err := s.secured(ctx, plan, m)
 	if err != nil {
 		return all(entries, Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.7.5", Reason: err.Error()})
@@ -159,7 +165,7 @@ func localError(err error) Outcome {
 	return Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: i18n.Stored("delivery.local-error", "local error: %s", err.Error())}
 }
 
-// compose is the message as it leaves.
+// compose returns the envelope and the prefix with which a message leaves.
 func (s *Mail) compose(m *Message, original string) (remote.Message, error) {
 	var from smtp.Address
 	if m.EnvelopeFrom != "" {
@@ -175,24 +181,34 @@ func (s *Mail) compose(m *Message, original string) (remote.Message, error) {
 		}
 	}
 	e := m.GetEnvelope()
-	msg := remote.Message{ID: m.QueueId, From: from, UTF8: e.GetUtf8(), RequireTLS: e.GetRequireTls(), Ret: e.GetRet(), EnvID: xtext(e.GetEnvid()), Open: m.Open}
-	msg.Sign = s.signer(m, original)
+	msg := remote.Message{ID: m.QueueId, From: from, UTF8: e.GetUtf8(), RequireTLS: e.GetRequireTls(), Ret: e.GetRet(), EnvID: xtext(e.GetEnvid()), Repair: true}
 	if original != "" {
 		msg.Prefix = []byte("Delivered-To: " + original + "\r\n")
 	}
 	return msg, nil
 }
 
-// signer returns remote.Message.Sign for a message that passedBy forwards; "" means that nobody does.
-func (s *Mail) signer(m *Message, passedBy string) func(context.Context, func() (io.ReadCloser, error)) ([]byte, error) {
-	if s.Sign == nil {
-		return nil
+// withContent gives msg the bytes of m, and the steps that depend on their final form.
+func (s *Mail) withContent(msg remote.Message, m *Message) remote.Message {
+	msg.Open = m.Open
+	if s.Sign != nil {
+		msg.Sign = func(ctx context.Context, open func() (io.ReadCloser, error)) ([]byte, error) {
+			return s.Sign(ctx, m, open)
+		}
 	}
-	return func(ctx context.Context, open func() (io.ReadCloser, error)) ([]byte, error) {
-		passed := *m
-		passed.PassedBy = passedBy
-		return s.Sign(ctx, &passed, open)
+	if m.PassedBy == "" || s.RewriteFrom == nil {
+		return msg
 	}
+	msg.Converted = func(ctx context.Context, converted func(context.Context) (io.ReadCloser, error)) (remote.Message, error) {
+		own := *m
+		own.Unconverted = m.Open
+		final, err := s.RewriteFrom(ctx, &own, converted)
+		if err != nil {
+			return msg, fmt.Errorf("check DMARC for the converted message: %w", err)
+		}
+		return s.withContent(msg, final), nil
+	}
+	return msg
 }
 
 func routeOf(p route.Plan) remote.Route {

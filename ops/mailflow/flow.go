@@ -139,7 +139,7 @@ func (f *Flow) Open(resolver *dns.Client) error {
 	}
 	f.signers = adminapi.NewDKIMSigners(f.Replica.View, f.Sealer)
 	f.refusals.Sender = &queue.Mail{Router: router, Client: f.client, Sign: f.sign, Return: f.Directory.ReturnAddress, Protect: f.protection(resolver).Protect,
-		MemberCopy: f.Lists.MemberCopy}
+		MemberCopy: f.Lists.MemberCopy, RewriteFrom: f.Lists.RewriteFrom}
 	f.Queue, err = queue.New(queue.Config{Self: f.ID, Store: queueStore{f.Replica}, Sender: decisionSender{&f.refusals}, Gate: f.Restrictions, Lists: f.Lists,
 		Resolver: queueResolver{f.Directory}, Judge: &f.filters, Members: f.queuedMemberCheck, SenderDecisions: f.senderDecisions, Cluster: f.Cluster,
 		Notices: queue.Notices{Hostname: f.Node.Hostname, From: f.postmaster, Languages: f.languages, Zone: f.readersZone}, Policy: f.queuePolicy, Junk: f.Directory.Junk,

@@ -20,19 +20,26 @@ import (
 
 // sign returns the DKIM signatures of an outgoing message (queue.Mail.Sign), one for each key of the
 // domain in its From field, which DMARC compares with the signing domain. Forwarded external mail
-// gets an ARC seal instead.
-func (f *Flow) sign(ctx context.Context, m *queue.Message, open func() (io.ReadCloser, error)) ([]byte, error) {
+// gets an ARC seal instead, and both if its From was rewritten.
+func (f *Flow) sign(ctx context.Context, m *queue.Message, open func() (io.ReadCloser, error)) (_ []byte, err error) {
 	if m.List != "" {
 		return f.signListCopy(ctx, m, open)
 	}
-	if !ownMail(m, config.SMTPTrustedNetworks.From(f.Directory.Lookup)) {
-		return f.sealForwarded(ctx, m, open)
+	var arc []byte
+	domain := ""
+	if ownMail(m, config.SMTPTrustedNetworks.From(f.Directory.Lookup)) {
+		domain = authorDomain(m)
+	} else if arc, err = f.sealForwarded(ctx, m, open); err != nil {
+		return nil, err
 	}
-	domain := authorDomain(m)
+	if m.FromRewritten {
+		domain = smtp.DomainOf(m.PassedBy)
+	}
 	if domain == "" {
-		return nil, nil
+		return arc, nil
 	}
-	return f.signAs(domain, m, func(signer *dkim.Signer) ([]byte, error) { return signer.Sign(ctx, open) })
+	fields, err := f.signAs(domain, m, func(signer *dkim.Signer) ([]byte, error) { return signer.Sign(ctx, open) })
+	return append(fields, arc...), err
 }
 
 // signAs calls sign with the keys of a domain, if it has any.
@@ -101,10 +108,16 @@ func (f *Flow) sealForwarded(ctx context.Context, m *queue.Message, open func() 
 		if err != nil {
 			return nil, err
 		}
+		received := message
+		if m.Unconverted != nil {
+			if received, _, err = dkim.ReadMessage(func() (io.ReadCloser, error) { return m.Unconverted(ctx) }); err != nil {
+				return nil, err
+			}
+		}
 		ctx, cancel := context.WithTimeout(ctx, chainTimeout)
 		defer cancel()
 		keys := origin.Texts{Resolver: f.filters.auth.resolver.Load()}
-		return signer.Seal(ctx, message, keys, cmp.Or(ownResults(header), f.Node.Hostname+"; none"), time.Now())
+		return signer.SealChanged(ctx, received, message, keys, cmp.Or(ownResults(header), f.Node.Hostname+"; none"), time.Now())
 	})
 }
 

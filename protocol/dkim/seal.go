@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -19,11 +20,17 @@ import (
 // when the message came, as the value of an Authentication-Results field. Errors are those of reading the body, or wrap [ErrUnsignable]: the chain so
 // far does not verify, to which a seal adds nothing, or there is no RSA key, the only kind that verifiers of ARC all know.
 func (s *Signer) Seal(ctx context.Context, m *Message, r Resolver, results string, now time.Time) ([]byte, error) {
+	return s.SealChanged(ctx, m, m, r, results, now)
+}
+
+// SealChanged is Seal for a message m that this server has changed. The existing chain is validated
+// on the message as it was received (RFC 8617 §5.1).
+func (s *Signer) SealChanged(ctx context.Context, received, m *Message, r Resolver, results string, now time.Time) ([]byte, error) {
 	k := slices.IndexFunc(s.keys, func(k Key) bool { return k.Algorithm == RSA })
 	if k < 0 || len(m.fields["from"]) != 1 {
 		return nil, fmt.Errorf("%w: an ARC seal requires an RSA key and one From field", ErrUnsignable)
 	}
-	chain, err := m.VerifyChain(ctx, r)
+	chain, err := received.VerifyChain(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -37,6 +44,9 @@ func (s *Signer) Seal(ctx context.Context, m *Message, r Resolver, results strin
 	}
 	common := fmt.Sprintf("i=%d; a=rsa-sha256; d=%s; s=%s; t=%d;\r\n\t", len(sets)+1, s.keys[k].Domain, s.keys[k].Selector, now.Unix())
 	found := newField("ARC-Authentication-Results", fmt.Sprintf("i=%d; %s", len(sets)+1, strings.ReplaceAll(results, ";\t", ";\r\n\t")))
+	if len(found.Raw) > compose.MaxLineBytes {
+		found.Raw = []byte(compose.Field(found.Name, found.Value()))
+	}
 	set := arcSet{results: &found, seal: parseSignature(newField("ARC-Seal", common+"cv="+chain.Value+"; b=")),
 		signature: parseARCSignature(newField("ARC-Message-Signature", fmt.Sprintf("%sc=relaxed/relaxed; bh=%s;\r\n\th=%s;\r\n\tb=",
 			common, base64.StdEncoding.EncodeToString(body.sum), strings.Join(m.namesToSeal(), ":"))))}

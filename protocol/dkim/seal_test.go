@@ -35,14 +35,23 @@ func TestSeal(t *testing.T) {
 	if _, err := seal(changed); !errors.Is(err, ErrUnsignable) {
 		t.Errorf("sealing a broken chain: %v", err)
 	}
+	set, err := signer.SealChanged(t.Context(), parsed(t, once), parsed(t, changed), dns, "mx.test"+strings.Repeat("; dkim=pass header.d=far.test", 50), time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(set)) {
+		if len(line) > 1000 {
+			t.Errorf("the seal has a line of %d bytes", len(line))
+		}
+	}
 	out, err := exec.Command(pythonWith(t, "dkim"), "-c", `
 import sys, os, dkim
 record, *messages = map(os.fsencode, sys.argv[1:])
 dns = lambda name, timeout=5: record
 for m in messages:
 	print(dkim.arc_verify(m, dnsfunc=dns)[0].decode(), dkim.verify(m, dnsfunc=dns))
-`, record.Value, once, twice, changed).CombinedOutput()
-	if string(out) != "pass True\npass True\nfail False\n" {
+`, record.Value, once, twice, changed, string(set)+changed).CombinedOutput()
+	if string(out) != "pass True\npass True\nfail False\npass False\n" {
 		t.Errorf("dkimpy says of seal and signature: %s (%v)", out, err)
 	}
 }

@@ -45,10 +45,33 @@ var addressReplies = []int{550, 551, 553}
 
 // Failed implements queue.Lists.
 func (s *Service) Failed(ctx context.Context, e *storepb.QueueEntry, o queue.Outcome) error {
-	if o.Status == unspecific && !(o.AtRcpt && slices.Contains(addressReplies, int(o.Code))) || o.Code != 0 && blamesSender(o.Status, o.Reason) {
-		return nil
+	if o.Status == unspecific && !(o.AtRcpt && slices.Contains(addressReplies, int(o.Code))) || o.Code != 0 && blamesSender(o.Status, o.Reason) ||
+		!slices.Contains(addressFailures, o.Status) {
+		return s.reportMissed(ctx, e, o)
 	}
 	return s.countBounce(ctx, e.Original, idOf(keyOf(0, e.Address)), o.Status)
+}
+
+// reportMissed sends one notification for each post that a member misses for a reason other than
+// their address. Such a failure causes no DSN, and does not count as a bounce.
+func (s *Service) reportMissed(ctx context.Context, e *storepb.QueueEntry, o queue.Outcome) error {
+	p := &post{}
+	var sent record.Row[string]
+	key := func() string { return "missed " + acceptedKey(p, List{Address: e.Original}) }
+	err := s.read(ctx, func(v *state.View) (err error) {
+		if p.QueueMessage, err = v.QueueMessage(e.Message); err == nil {
+			sent, err = accepted.Get(v, record.Site, key())
+		}
+		return err
+	})
+	if err != nil || sent.Exists() {
+		return store.IgnoreNotFound(err)
+	}
+	subject := i18n.New("mailing-list.nested-subject", "A post to %s did not reach %s", e.Original, e.Address)
+	body := i18n.New("mailing-list.missed-body", "The post %s could not be delivered to the member %s, who stays subscribed.\n\nReason: %s\n\n"+
+		"Other members may have missed it too. An administrator can find them in the message trace, under the queue ID %s.\n",
+		p.MessageId, e.Address, i18n.Recognize(o.Reason), p.QueueId)
+	return s.reportOnce(ctx, e.Original, p, key(), letter.Letter{Text: letter.Localized(subject, body)})
 }
 
 // quotesOtherReply reports whether a DSN quotes an SMTP reply that is not one of addressReplies.

@@ -70,8 +70,7 @@ func (s *Service) MemberCopy(ctx context.Context, m *queue.Message, e *storepb.Q
 	}
 	l, id := List{Address: e.Original}, idOf(keyOf(0, e.Address))
 	token := func(service string) string { return newToken(key, l.Address, service, id, s.cfg.Now()) }
-	fields, without := l.unsubscribeFields(token(store.ListLeave), s.cfg.WebURL()), []string{"Return-Path", "List-Unsubscribe"}
-	own := *m
+	own := edited(m, l.unsubscribeFields(token(store.ListLeave), s.cfg.WebURL()), "List-Unsubscribe")
 	own.List, own.QueueMessage = l.Address, proto.CloneOf(m.QueueMessage)
 	own.EnvelopeFrom = l.address(store.ListBounce + "-" + token(store.ListBounce))
 	if e.ListRewriteFrom {
@@ -79,20 +78,9 @@ func (s *Service) MemberCopy(ctx context.Context, m *queue.Message, e *storepb.Q
 		if err != nil {
 			return nil, err
 		}
-		fields, without = fields+l.authorFields(p.header), append(without, "From", "Sender", "X-Original-From")
-		own.Summary = nil // it names the original author, whose domain must not sign this copy
+		own = withAuthor(own, l.authorFields(p.header))
 	}
-	own.Open = func(ctx context.Context) (io.ReadCloser, error) {
-		body, err := m.Open(ctx)
-		if err != nil {
-			return nil, err
-		}
-		return struct {
-			io.Reader
-			io.Closer
-		}{withFields(body, fields, without), body}, nil
-	}
-	return &own, nil
+	return own, nil
 }
 
 // unsubscribeFields offers one-click unsubscribing if the site has an HTTPS address (RFC 8058 §3.1).
@@ -105,8 +93,14 @@ func (l List) unsubscribeFields(token, web string) string {
 	return "List-Unsubscribe: <" + link + ">,\r\n " + mailto + "\r\nList-Unsubscribe-Post: List-Unsubscribe=One-Click\r\n"
 }
 
-// authorFields puts the list into From. Replies still go to the author.
+// authorFields puts the list into From.
 func (l List) authorFields(h mime.Header) string {
+	list, _, _ := strings.Cut(l.Address, "@")
+	return viaFields(h, list, l.address(""))
+}
+
+// viaFields puts address into From. Replies still go to the author.
+func viaFields(h mime.Header, via, address string) string {
 	from, name := strings.TrimSpace(h.Get("From")), ""
 	if authors := mime.ParseAddressList(from); len(authors) > 0 {
 		a := authors[0]
@@ -115,9 +109,8 @@ func (l List) authorFields(h mime.Header) string {
 			from = compose.Mailbox(name, smtp.Quote(a.Mailbox)+"@"+a.Host)
 		}
 	}
-	list, _, _ := strings.Cut(l.Address, "@")
 	name = strings.ReplaceAll(name, "@", " at ") // spam filters distrust an address here
-	fields := compose.Field("From", compose.Mailbox(name+" via "+list, l.address("")))
+	fields := compose.Field("From", compose.Mailbox(name+" via "+via, address))
 	if len(from) > maxFieldBytes {
 		return fields
 	}

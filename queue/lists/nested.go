@@ -45,16 +45,19 @@ func (s *Service) reportNested(ctx context.Context, e *storepb.QueueEntry, p *po
 	if outer == "" || p.EnvelopeFrom != (List{Address: outer}).address(store.ListBounce) {
 		return nil
 	}
-	to, err := s.responsibleFor(ctx, outer, p)
-	if err != nil || len(to) == 0 {
-		return err
-	}
 	subject := i18n.New("mailing-list.nested-subject", "A post to %s did not reach %s", outer, inner.Address)
 	body := i18n.New("mailing-list.nested-body", "The mailing list %s is a member of %s, but has refused a post, so its members did not get it.\n\n"+
 		"From: %s\nSubject: %s\nReason: %s\n\nAn administrator can change who may post to that list, or add its members to the outer list.\n",
 		inner.Address, outer, p.author.String(), plaintext.Truncate(oneLine(mime.DecodeHeader(p.header.Get("Subject"))), maxSubjectBytes), i18n.Recognize(reason))
-	once := accepted.Put(record.Site, "refused "+acceptedKey(p, inner), "").IfRevision(0)
-	err = s.cfg.Letters.SendWith(ctx, letter.Letter{To: to, Text: letter.Localized(subject, body)}, once)
+	return s.reportOnce(ctx, outer, p, "refused "+acceptedKey(p, inner), letter.Letter{Text: letter.Localized(subject, body)})
+}
+
+// reportOnce notifies those who are responsible for a list, once for each key.
+func (s *Service) reportOnce(ctx context.Context, list string, p *post, key string, l letter.Letter) (err error) {
+	if l.To, err = s.responsibleFor(ctx, list, p); err != nil || len(l.To) == 0 {
+		return err
+	}
+	err = s.cfg.Letters.SendWith(ctx, l, accepted.Put(record.Site, key, "").IfRevision(0))
 	if errors.Is(err, store.ErrConflict) { // an earlier attempt has sent it
 		return nil
 	}

@@ -36,18 +36,24 @@ func (t *transaction) check(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// chooseBody finds the form in which the message goes to this server. It is binary only where no other will do: see chunks.
+// chooseBody finds the form in which the message goes to this server: a lossless one by DATA, else
+// a binary one (see chunks), else a repaired one.
 func (t *transaction) chooseBody(ctx context.Context) *failure {
 	to := carriage{eightBit: t.s.ext.eightBit, ascii: t.d.msg.UTF8 && !t.utf8}
 	bad := t.tryBody(ctx, to)
-	if bad == nil || bad.status != Failed || !t.s.ext.binary {
+	if bad == nil || bad.status != Failed {
 		return bad
 	}
-	to.binary = true
-	if t.tryBody(ctx, to) != nil {
+	if t.s.ext.binary {
+		if bad := t.tryBody(ctx, carriage{eightBit: to.eightBit, ascii: to.ascii, binary: true}); bad == nil || bad.status != Failed {
+			return bad
+		}
+	}
+	if !t.d.msg.Repair || bad.enhanced == tooLarge {
 		return bad
 	}
-	return nil
+	to.repair = true
+	return t.tryBody(ctx, to)
 }
 
 func (t *transaction) tryBody(ctx context.Context, to carriage) *failure {
@@ -74,12 +80,15 @@ func (t *transaction) checkTLS() error {
 	return nil
 }
 
+// tooLarge: RFC 3463 §3.4.
+const tooLarge = "5.3.4"
+
 // checkSize: RFC 1870 §6.1.
 func checkSize(size int64, ext extensions) *failure {
 	if ext.sizeLimit == 0 || size <= ext.sizeLimit {
 		return nil
 	}
-	return refused(552, "5.3.4", i18n.Stored("delivery.too-large", "the message size of %d bytes exceeds the server's limit of %d", size, ext.sizeLimit))
+	return refused(552, tooLarge, i18n.Stored("delivery.too-large", "the message size of %d bytes exceeds the server's limit of %d", size, ext.sizeLimit))
 }
 
 // needsUTF8: RFC 6531 §3.5, non-ASCII addresses not permitted for that sender or recipient.
@@ -112,7 +121,7 @@ func (t *transaction) checkUTF8() {
 
 // bodyFor gives the message as the server bears it: as it is, or converted.
 func (d *delivery) bodyFor(ctx context.Context, c carriage) (body, *failure) {
-	if d.content.facts.fitsWhole(c) {
+	if !c.repair && d.content.facts.fitsWhole(c) {
 		return body{d.content.writeTo, d.content.facts}, nil
 	}
 	done, ok := d.changed[c]

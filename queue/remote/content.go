@@ -15,6 +15,7 @@ type content struct {
 	open     func(ctx context.Context) (io.ReadCloser, error)
 	unsigned func(ctx context.Context) (io.ReadCloser, error) // without the signatures; nil where there are none
 	sign     signer
+	replace  func(context.Context, func(context.Context) (io.ReadCloser, error)) (Message, error) // Message.Converted
 	facts    facts
 }
 
@@ -26,7 +27,7 @@ const smallContent = 64 << 10
 
 // newContent reads the message once, to know what a server must bear.
 func newContent(ctx context.Context, msg Message) (*content, error) {
-	c := &content{open: func(ctx context.Context) (io.ReadCloser, error) { return openStored(ctx, msg) }}
+	c := &content{open: msg.open, sign: msg.Sign, replace: msg.Converted}
 	if err := c.putSignatures(ctx, msg.Sign); err != nil {
 		return nil, err
 	}
@@ -66,7 +67,7 @@ func (c *content) putSignatures(ctx context.Context, sign signer) error {
 	if len(fields) == 0 {
 		return nil
 	}
-	c.unsigned, c.sign = unsigned, sign
+	c.unsigned = unsigned
 	c.open = func(ctx context.Context) (io.ReadCloser, error) {
 		r, err := unsigned(ctx)
 		if err != nil {
@@ -110,6 +111,8 @@ type opened struct {
 	io.Reader
 	io.Closer
 }
+
+func (msg Message) open(ctx context.Context) (io.ReadCloser, error) { return openStored(ctx, msg) }
 
 func openStored(ctx context.Context, msg Message) (io.ReadCloser, error) {
 	r, err := msg.Open(ctx)

@@ -23,15 +23,21 @@ func (p *plan) decide(part *mime.Part, signed, nested bool) error {
 		}
 		return nil
 	}
-	return p.decideBody(part, signed)
+	if err := p.decideBody(part, signed); !p.to.repair {
+		return err
+	}
+	return nil // repairWriter takes what cannot be encoded
 }
 
 // decideHeader: long lines can be folded, and text beyond ASCII can be encoded. What is signed, and the message that another one brings, stays as it is where
 // 8-bit bytes may travel.
 func (p *plan) decideHeader(s *segment, signed, nested bool) error {
+	if p.to.repair && len(s.raw) == 0 { // too long to hold, or of the rest beyond the parser's limits
+		return nil
+	}
 	without := s.facts
 	without.long, without.eightBit = false, false
-	if !without.fits(p.to) {
+	if !without.fits(p.to) && !p.to.repair {
 		return fmt.Errorf("%w: a header contains unsupported bytes", errConvert)
 	}
 	s.fold = s.facts.long && !p.to.binary
@@ -42,6 +48,10 @@ func (p *plan) decideHeader(s *segment, signed, nested bool) error {
 	if err := p.changeable(s, signed); err != nil || !s.words {
 		return err
 	}
+	if p.to.repair {
+		s.raw = repairedInASCII(s.raw)
+		return nil
+	}
 	var err error
 	s.raw, err = headerInASCII(s.raw)
 	return err
@@ -51,7 +61,7 @@ func (p *plan) changeable(s *segment, signed bool) error {
 	switch {
 	case !s.changes():
 		return nil
-	case signed:
+	case signed && !p.to.repair:
 		return fmt.Errorf("%w: it is signed", errConvert)
 	case s.raw == nil && s.end > s.start:
 		return fmt.Errorf("%w: a header is too long", errConvert)
@@ -78,12 +88,15 @@ func (p *plan) decideBody(part *mime.Part, signed bool) error {
 	if body.facts.fits(p.to) {
 		return nil
 	}
-	if signed {
+	if signed && !p.to.repair {
 		return fmt.Errorf("%w: it is signed", errConvert)
 	}
-	if body.facts.bare && part.Encoding != "binary" {
+	if body.facts.bare && part.Encoding != "binary" && !p.to.repair {
 		// Only binary data may hold a CR or LF alone (RFC 2045 §2.7 to §2.9). In a text nobody can tell what was meant.
 		return fmt.Errorf("%w: the message has a bare CR or LF", errConvert)
+	}
+	if p.to.repair && len(header.raw) == 0 { // it cannot be labelled
+		return nil
 	}
 	declared := strings.ToLower(strings.TrimSpace(mime.ParseHeader(header.raw).Get("Content-Type")))
 	switch part.Encoding {
@@ -92,6 +105,9 @@ func (p *plan) decideBody(part *mime.Part, signed bool) error {
 		return nil
 	case "7bit", "8bit", "binary":
 	default:
+		if p.to.repair && !strings.Contains(part.Encoding, "uue") {
+			break // readers take a label such as "8-bit" or "utf-8" for no encoding
+		}
 		return fmt.Errorf("%w: the message has a part in the encoding %q", errConvert, part.Encoding)
 	}
 	// RFC 2045 §6.4, RFC 2046 §5.2: these may not be encoded. A multipart here is one without parts.

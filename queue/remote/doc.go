@@ -27,6 +27,9 @@
 // they stream (downgrade.go), one without SMTPUTF8 the text of the header as encoded words (header.go), and the result is signed anew (Message.Sign). What is
 // within multipart/signed is never touched; a message that cannot be converted fails with 5.6.3, or 5.6.7 for an address.
 //
+// Message.Repair, which the queue sets, replaces these refusals by a conversion that may lose something
+// (repair.go). chooseBody alone decides on the form. Message.Converted and Message.Sign follow from it.
+//
 // # Connections
 //
 // A session past its last transaction is kept for some seconds. It serves the next message under the same Route.Key for a host of the same name,

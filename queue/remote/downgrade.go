@@ -2,6 +2,7 @@ package remote
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,15 +19,7 @@ var errConvert = errors.New("the message cannot be converted to a format that th
 // bytes that a reader decodes stay the same, and so does the text of the header. It is signed anew: signatures are about bytes (RFC 6376 §5.3). It tries the conversion once, which
 // tells the size, and whether it succeeds.
 func convert(ctx context.Context, c *content, to carriage) *converted {
-	open := c.open
-	if c.unsigned != nil {
-		open = c.unsigned
-	}
-	p, err := planConversion(ctx, open, to)
-	if err != nil {
-		return &converted{bad: inconvertible(c.facts, err)}
-	}
-	write, err := p.signed(ctx, c.sign)
+	write, err := c.settle(ctx, to)
 	if err != nil {
 		return &converted{bad: inconvertible(c.facts, err)}
 	}
@@ -39,6 +32,30 @@ func convert(ctx context.Context, c *content, to carriage) *converted {
 		return &converted{bad: inconvertible(c.facts, errConvert)}
 	}
 	return &converted{body: body{write, f}}
+}
+
+// settle fixes the bytes for a server in this order: the conversion, the changes that follow from
+// it, the signatures.
+func (c *content) settle(ctx context.Context, to carriage) (func(context.Context, io.Writer) error, error) {
+	open := c.open
+	if c.unsigned != nil {
+		open = c.unsigned
+	}
+	p, err := planConversion(ctx, open, to)
+	if err != nil {
+		return nil, err
+	} else if c.replace == nil {
+		return p.signed(ctx, c.sign)
+	}
+	msg, err := c.replace(ctx, func(ctx context.Context) (io.ReadCloser, error) { return readWritten(ctx, p.writeTo), nil })
+	if err != nil {
+		return nil, err
+	}
+	final, err := planConversion(ctx, msg.open, to)
+	if err != nil {
+		return nil, err
+	}
+	return final.signed(ctx, msg.Sign)
 }
 
 // signed writes the converted message with signatures of its own above.
@@ -124,7 +141,7 @@ func planConversion(ctx context.Context, open func(context.Context) (io.ReadClos
 	if err != nil {
 		return nil, err
 	}
-	if structure.Truncated {
+	if structure.Truncated && !to.repair {
 		return nil, fmt.Errorf("%w: it has too many MIME parts or its headers are too long", errConvert)
 	}
 	p.part(structure.Root, true)
@@ -201,9 +218,12 @@ func (p *plan) each(ctx context.Context, f func(*segment, io.Reader) error) erro
 	return nil
 }
 
+// maxRootHeader is the longest header that submission accepts, and that mime.Summarize reads whole.
+const maxRootHeader = 1 << 20
+
 func (p *plan) look(s *segment, r io.Reader) error {
 	var scan scanner
-	if s.header && s.end-s.start <= mime.MaxHeaderBytes {
+	if s.header && (s.end-s.start <= mime.MaxHeaderBytes || s.start == 0 && s.end <= maxRootHeader) {
 		raw, err := io.ReadAll(r)
 		if err != nil {
 			return err
@@ -214,7 +234,7 @@ func (p *plan) look(s *segment, r io.Reader) error {
 		return err
 	}
 	s.facts = scan.finish()
-	if s.part == nil && !s.facts.fits(p.to) {
+	if s.part == nil && !s.facts.fits(p.to) && !p.to.repair {
 		return fmt.Errorf("%w: the text between its MIME parts contains unsupported bytes", errConvert)
 	}
 	return nil
@@ -222,6 +242,15 @@ func (p *plan) look(s *segment, r io.Reader) error {
 
 // writeTo writes the converted message.
 func (p *plan) writeTo(ctx context.Context, w io.Writer) error {
+	if !p.to.repair {
+		return p.writeSegments(ctx, w)
+	}
+	bw := bufio.NewWriter(w)
+	repaired := &repairWriter{w: bw, eightBit: p.to.eightBit}
+	return cmp.Or(p.writeSegments(ctx, repaired), repaired.close(), bw.Flush())
+}
+
+func (p *plan) writeSegments(ctx context.Context, w io.Writer) error {
 	bw := bufio.NewWriterSize(w, 16<<10)
 	if err := p.each(ctx, func(s *segment, r io.Reader) error { return p.write(bw, s, r) }); err != nil {
 		return err

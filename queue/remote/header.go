@@ -2,6 +2,7 @@ package remote
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -34,6 +35,38 @@ func headerInASCII(raw []byte) ([]byte, error) {
 		out = append(out, field...)
 	}
 	return append(out, rest...), nil
+}
+
+// repairedInASCII is headerInASCII that cannot fail. An address without an ASCII form becomes the
+// name of an empty group (RFC 6857 §3.1.8). Any other field without such a form stays as it is.
+func repairedInASCII(raw []byte) (out []byte) {
+	for _, f := range mime.ParseHeader(raw) {
+		field, err := fieldInASCII(f)
+		if address := new(utf8Error); errors.As(err, &address) {
+			field = asGroups(f)
+		} else if err != nil {
+			field = f.Raw
+		}
+		out, raw = append(out, field...), raw[len(f.Raw):]
+	}
+	return append(out, raw...)
+}
+
+// asGroups drops the names of existing groups, because groups do not nest.
+func asGroups(f mime.Field) []byte {
+	var list []string
+	for _, a := range mime.ParseAddressList(f.Value()) {
+		if a.Host == "" {
+			continue
+		}
+		name, address := mime.DecodeHeader(a.Name), smtp.Quote(a.Mailbox)+"@"+a.Host
+		text := compose.Mailbox(name, address)
+		if !plaintext.IsPrintableASCII(text) {
+			text = compose.Phrase(name+" "+address) + " :;"
+		}
+		list = append(list, text)
+	}
+	return []byte(compose.Field(f.Name, strings.Join(list, ", ")))
 }
 
 func fieldInASCII(f mime.Field) ([]byte, error) {

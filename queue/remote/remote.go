@@ -80,6 +80,12 @@ type Message struct {
 	// Sign makes whole header fields about what is sent below them, which it can open as often as it likes: signatures. Nil: none. It is called
 	// again for a form of the message that was converted for a server. An error puts the message off.
 	Sign func(ctx context.Context, open func() (io.ReadCloser, error)) ([]byte, error)
+	// Repair sends a message that has no lossless form for a server, instead of failing with 5.6.x.
+	// Signed parts are then converted too, and bytes that MIME cannot encode are replaced.
+	Repair bool
+	// Converted is shown a converted form before that is signed. The Prefix and Open of its result are
+	// converted in the same way, signed by its Sign, and sent. Nil: the form is sent. An error defers the message.
+	Converted func(ctx context.Context, open func(context.Context) (io.ReadCloser, error)) (Message, error)
 	// LastWord is asked when all of the message but its end was sent, and says whether the end may be: from then on only the server knows
 	// whether it took the message. accepted are the recipients of the transaction, by their places in Deliver's list. An error keeps the end back and
 	// defers them. The server's answer is awaited under the context that comes back, not under Deliver's. Nil: the end is always sent.

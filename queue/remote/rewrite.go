@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"bytes"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/compose"
@@ -16,6 +15,9 @@ func (p *plan) rewrite(s *segment) []byte {
 	for _, f := range fields {
 		rest = rest[len(f.Raw):]
 		if s.encoding == "" || !strings.EqualFold(f.Name, "Content-Transfer-Encoding") {
+			if !p.to.binary {
+				f.Raw = foldField(f, p.to.repair)
+			}
 			out = append(out, f.Raw...)
 		} else if !labelled { // the first counts, and further ones go
 			out, labelled = append(out, compose.Content("", s.encoding)...), true
@@ -27,11 +29,7 @@ func (p *plan) rewrite(s *segment) []byte {
 	if s.encoding == "quoted-printable" || s.encoding == "base64" {
 		out = append(out, p.added(s, fields)...)
 	}
-	out = append(out, rest...)
-	if s.fold {
-		out = fold(out)
-	}
-	return out
+	return append(out, rest...)
 }
 
 // ended completes a last line without end.
@@ -49,24 +47,6 @@ func (p *plan) added(s *segment, fields mime.Header) (out string) {
 	}
 	if s.root && fields.Get("MIME-Version") == "" {
 		out += compose.Version
-	}
-	return out
-}
-
-// fold breaks header lines that are too long before a blank within them, which changes nothing (RFC 5322 §2.2.3). A line without one stays.
-func fold(header []byte) []byte {
-	var out []byte
-	for line := range bytes.Lines(header) {
-		text := bytes.TrimRight(line, "\r\n")
-		for len(text) > maxLine {
-			at := bytes.LastIndexAny(text[:maxLine+1], " \t")
-			if at < 1 || len(bytes.TrimSpace(text[:at])) == 0 || len(bytes.TrimSpace(text[at:])) == 0 {
-				break
-			}
-			out = append(append(out, text[:at]...), "\r\n"...)
-			line, text = line[at:], text[at:]
-		}
-		out = append(out, line...)
 	}
 	return out
 }

@@ -86,6 +86,7 @@ type carriage struct {
 	eightBit bool // 8BITMIME
 	binary   bool // BINARYMIME
 	ascii    bool // the header must be ASCII: the message came with SMTPUTF8 and goes on without (RFC 6531 §3.2)
+	repair   bool // the conversion may lose something, and cannot fail: see Message.Repair
 }
 
 // fits tells whether bytes can go as they are.
@@ -94,7 +95,7 @@ func (f facts) fits(c carriage) bool {
 }
 
 // fitsWhole is fits for a whole message.
-func (f facts) fitsWhole(c carriage) bool { return f.fits(c) && !(c.ascii && f.wide) }
+func (f facts) fitsWhole(c carriage) bool { return f.fits(c) && (c.repair || !c.ascii || !f.wide) }
 
 // binary tells whether a body that a server takes can be called nothing but binary there (RFC 3030 §3).
 func (f facts) binary(ext extensions) bool { return f.nul || f.long || f.eightBit && !ext.eightBit }
