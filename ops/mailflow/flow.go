@@ -114,6 +114,7 @@ func New(cfg Config) *Flow {
 	f.Lists = f.newLists()
 	f.Sorter = &rules.Sorter{Store: queueStore{cfg.Replica}, Scripts: cfg.Scripts, Directory: queueResolver{cfg.Directory}, Limiter: c.outbound, Restrictions: cfg.Restrictions,
 		Policy: c.policy, Letters: f.Letters(), Version: cfg.Version, Metrics: cfg.RulesMetrics, Logger: cfg.Logger, Scan: c.scan, Budget: cfg.Replica,
+		Rate: cfg.AccountRate, SizeLimit: func() int64 { return config.SMTPMaxMessageBytes.From(lookup) },
 		Members: f.memberCheck, Zone: func() *time.Location { return config.SiteTimeZone.From(lookup) }}
 	return f
 }

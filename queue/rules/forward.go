@@ -135,7 +135,7 @@ func (r *run) entriesFor(ctx context.Context, a sieve.Action, address string) ([
 		boxes = []state.Recipient{{Address: to.String(), Remote: true}}
 	}
 	if slices.ContainsFunc(boxes, func(b state.Recipient) bool { return b.Remote }) {
-		if ok, err := r.Limiter.Permits(ctx, r.account, to, a.Kind == sieve.Vacation); err != nil || !ok {
+		if ok, err := r.Limiter.Permits(ctx, r.account, to, a.Kind == sieve.Vacation); err != nil || !ok || !r.takeRate(a) {
 			return nil, cmp.Or[error](err, withheld(i18n.Stored("userfilter.rate-limited", "the account is blocked from sending or has reached its hourly recipient limit")))
 		}
 	}

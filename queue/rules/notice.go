@@ -68,6 +68,9 @@ func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, to
 	if err := r.writeNotice(text, a.Notice, author, fields); err != nil {
 		return err
 	}
+	if r.SizeLimit != nil && int64(text.Len()) > r.SizeLimit() {
+		return withheld(i18n.Stored("delivery.too-large", "the message size of %d bytes exceeds the server's limit of %d", text.Len(), r.SizeLimit()))
+	}
 	if err := r.checkPolicy(ctx, a, to, c.Entries, func() io.Reader { return bytes.NewReader(text.Bytes()) }); err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"fmt"
+
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/store"
@@ -36,6 +38,12 @@ func (r *run) unrestricted(a sieve.Action, entries []*storepb.QueueEntry) (kept 
 		return nil, withheld(i18n.Stored("restriction.rules-internal", "the account may send only to internal addresses"))
 	}
 	return kept, nil
+}
+
+// takeRate counts one external recipient, and reports whether it is within the account's rate limit.
+// Rules have their own count, or anybody could keep a user from sending by writing to them.
+func (r *run) takeRate(a sieve.Action) bool {
+	return r.Rate == nil || a.Kind == sieve.Redirect && r.isSiteCopy(a) || r.Rate.Take(fmt.Sprint("rules ", r.owner.Id), 1)
 }
 
 // mayTellSender reports whether text from the account's script may go to the message's sender

@@ -45,7 +45,7 @@ type Limiter interface {
 	Permits(ctx context.Context, account store.AccountID, to smtp.Address, answer bool) (bool, error)
 }
 
-// Sorter runs rules. All fields but Restrictions, Scan, Members and Budget are required.
+// Sorter runs rules. All fields but Restrictions, Scan, Members, Budget, Rate and SizeLimit are required.
 type Sorter struct {
 	Store     Store
 	Scripts   *scripts.Keeper
@@ -70,6 +70,10 @@ type Sorter struct {
 	Scan func(context.Context, *filter.Message) (filter.Verdict, error)
 	// Budget records how many copies of a message each recipient got from rules. Nil: they are not counted.
 	Budget Proposer
+	// Rate counts recipients against smtp.rate_per_account, and reports whether they are within it.
+	Rate interface{ Take(key string, n int) bool }
+	// SizeLimit returns smtp.max_message_bytes.
+	SizeLimit func() int64
 
 	slow sync.Map // of the accounts whose last run took over slowRun
 }

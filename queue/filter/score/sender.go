@@ -94,7 +94,7 @@ func applyDecisions(m *filter.Message, v *filter.Verdict, o senders.Outcome) {
 			v.Headers[i] = SiteFlagField
 		}
 	}
-	if !m.Late {
+	if !m.Late || m.Fetched { // fetched mail is late, but does not pass through the queue
 		v.JunkFor = o.Junk
 		v.Notes = slices.Concat(o.Notes, v.Notes) // first, because the trace truncates long text
 	}
