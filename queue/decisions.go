@@ -3,9 +3,9 @@ package queue
 import (
 	"context"
 	"io"
-	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -55,13 +55,7 @@ func (p *junkPolicy) apply(boxes []state.Recipient, folder func(store.AccountID)
 	if p.lookup != nil {
 		decided, p.notes = p.lookup(p.header, boxes)
 	}
-	boxes = slices.Clone(boxes)
-	for i, b := range boxes {
-		if junk, ok := decided[b.Account]; !b.Remote && (junk || !ok && p.junk) {
-			boxes[i].Mailbox = folder(b.Account)
-		}
-	}
-	return boxes
+	return pipeline.Junk{Verdict: p.junk, Except: decided}.File(boxes, folder)
 }
 
 // reason returns the trace text: the decisions that applied, and the filters' own reason.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
-	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -177,10 +177,8 @@ func (m *Manager) route(ctx, writing context.Context, msg *Message, it *activeEn
 		for _, t := range targets {
 			t.EnforceQuota = true // what has no room waits in the queue "local"
 		}
-		for _, e := range entries {
-			if it.entry.Junk && msg.Account == 0 && store.Queue(e.Queue) == store.QueueRemote && (e.Original != "" || waitsForList(e) && !isListBounce(msg, e)) {
-				e.Held, e.Quarantined, e.Reason = true, true, store.ReasonJunkForward
-			}
+		if it.entry.Junk && msg.Account == 0 {
+			pipeline.QuarantineForwards(entries, msg.EnvelopeFrom == "")
 		}
 		op.Targets, op.Entries, op.Checks = targets, entries, clip(junk.reason(v.Reason), 900)
 		if reason, err := m.screenMembers(msg, members, it.entry.Address, op); err != nil {
@@ -202,13 +200,17 @@ func (m *Manager) failUnknown(writing context.Context, it *activeEntry) error {
 	}))
 }
 
-// resolveEntry is resolveAddress for whoever had an entry's address when the message was accepted.
+// resolveEntry finds the mailboxes and queue entries for whoever had an entry's address when the message was accepted.
 func (m *Manager) resolveEntry(ctx context.Context, e *storepb.QueueEntry, junk *junkPolicy) ([]*storepb.Target, []*storepb.QueueEntry, error) {
 	address, err := m.addresseeOf(e)
 	if err != nil {
 		return nil, nil, err
 	}
-	targets, entries, err := m.resolveAddress(ctx, address, junk)
+	route, err := pipeline.Resolve(ctx, m.cfg.Resolver, address)
+	if route.Via != "" {
+		route.To = junk.apply(route.To, m.cfg.Junk)
+	}
+	targets, entries := route.Split(m.cfg.Now(), 0)
 	if again, failed := m.addresseeOf(e); failed != nil || again != address {
 		return nil, nil, errors.New("the recipient's account is being renamed")
 	}
@@ -219,52 +221,4 @@ func (m *Manager) addresseeOf(e *storepb.QueueEntry) (string, error) {
 	v := m.cfg.Store.View()
 	defer v.Close()
 	return addressee.Of(v, e)
-}
-
-// resolveAddress finds the mailboxes and queue entries that an address stands for. junk may be nil.
-func (m *Manager) resolveAddress(ctx context.Context, address string, junk *junkPolicy) ([]*storepb.Target, []*storepb.QueueEntry, error) {
-	a, err := smtp.ParseAddress(address)
-	if err != nil {
-		return nil, nil, store.Errorf(store.ErrInvalid, "parse the address: %w", err)
-	}
-	boxes, local, err := m.cfg.Resolver.Resolve(ctx, a)
-	if err != nil {
-		return nil, nil, err
-	}
-	if !local {
-		return nil, []*storepb.QueueEntry{{Queue: uint32(store.QueueRemote), Address: address}}, nil
-	}
-	if len(boxes) == 0 {
-		return nil, nil, store.Errorf(store.ErrNotFound, "the address has no recipients")
-	}
-	if junk != nil {
-		boxes = junk.apply(boxes, m.cfg.Junk)
-	}
-	targets, entries := m.splitRecipients(boxes)
-	for _, e := range entries {
-		if named := a.Canonical(); e.Address != named {
-			e.Original = named // so that what comes back by it is seen to go round
-		}
-	}
-	return targets, entries, nil
-}
-
-// splitRecipients sorts recipients into those that are served at once and those that wait.
-func (m *Manager) splitRecipients(boxes []state.Recipient) (targets []*storepb.Target, entries []*storepb.QueueEntry) {
-	now := m.cfg.Now()
-	_, offset := now.Zone()
-	for _, b := range boxes {
-		switch {
-		case b.List:
-			entries = append(entries, &storepb.QueueEntry{Queue: uint32(store.QueueRemote), Address: b.Address, ListStage: uint32(store.ListArrived)})
-		case b.Remote:
-			entries = append(entries, &storepb.QueueEntry{Queue: uint32(store.QueueRemote), Address: b.Address})
-		case b.Suspended:
-			entries = append(entries, &storepb.QueueEntry{Queue: uint32(store.QueueLocal), Address: b.Address, Account: uint64(b.Account), Mailbox: uint64(b.Mailbox)})
-		default:
-			targets = append(targets, &storepb.Target{Account: uint64(b.Account), Mailbox: uint64(b.Mailbox), InternalDateUnix: now.Unix(),
-				InternalDateZone: int32(offset / 60)})
-		}
-	}
-	return targets, entries
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -36,12 +37,6 @@ const countBounceTime = 10 * time.Second
 func waitsForList(e *storepb.QueueEntry) bool { return e.ListStage != 0 && !isMemberCopy(e) }
 
 func isMemberCopy(e *storepb.QueueEntry) bool { return store.ListStage(e.ListStage) == store.ListCopy }
-
-// isListBounce reports whether an entry is a bounce for a list's bounce processing, which no person reads.
-func isListBounce(msg *Message, e *storepb.QueueEntry) bool {
-	_, service, _ := store.CutListService(e.Address)
-	return service == store.ListBounce && msg.EnvelopeFrom == ""
-}
 
 // processList hands an entry to its list.
 func (m *Manager) processList(ctx, writing context.Context, it *activeEntry) error {
@@ -78,7 +73,7 @@ func (m *Manager) askLists(ctx context.Context, msg *Message, e *storepb.QueueEn
 	members := m.memberCheck(ctx, msg)
 	return m.cfg.Lists.Process(ctx, msg, e, func(boxes []state.Recipient) (*storepb.QueueRoute, string, error) {
 		to := &storepb.QueueRoute{}
-		to.Targets, to.Entries = m.splitRecipients(junk.apply(boxes, m.cfg.Junk))
+		to.Targets, to.Entries = pipeline.Route{To: junk.apply(boxes, m.cfg.Junk)}.Split(m.cfg.Now(), 0)
 		refusal, err := m.screenMembers(msg, members, e.Address, to)
 		return to, refusal, err
 	})

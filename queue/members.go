@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -66,7 +67,7 @@ func (m *Manager) screenMembers(msg *Message, check MemberCheck, named string, o
 		if err != nil {
 			return "", err
 		}
-		e := &storepb.QueueEntry{Queue: uint32(store.QueueLocal), Address: a.Address, Account: t.Account, Mailbox: t.Mailbox}
+		e := pipeline.Entry(state.Recipient{Address: a.Address, Account: store.AccountID(t.Account), Mailbox: store.MailboxID(t.Mailbox)}, 0)
 		if stopped, err := check.Mark(named, e); err != nil {
 			return "", err
 		} else if stopped {

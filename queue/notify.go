@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/bodywait"
@@ -118,31 +119,31 @@ func (m *Manager) tellAt(writing context.Context, entries []*storepb.QueueEntry,
 
 // tell sends one notice, which ends the entries that it is about in the same step.
 func (m *Manager) tell(ctx context.Context, n Notice) error {
-	op := &storepb.AddMessage{QueueId: smtp.NewQueueID(n.Now), Origin: &storepb.Origin{Listener: "notice"}}
-	n.Domain, n.BodyLost = m.domainFor(n), m.isLost(n.Message.body)
-	if err := m.address(ctx, &n, op); err != nil {
+	n.ID, n.Domain, n.BodyLost = smtp.NewQueueID(n.Now), m.domainFor(n), m.isLost(n.Message.body)
+	to, err := m.address(ctx, &n)
+	if err != nil {
 		return err
 	}
+	// A postmaster who cannot be reached is not told of that, which would never end.
+	mail := pipeline.SystemMail{QueueID: n.ID, Now: n.Now, To: []pipeline.Route{to}, TellPostmaster: !n.Postmaster}
 	if n.Message.GetEnvelope().GetRequireTls() {
-		op.Envelope = &storepb.Envelope{RequireTls: true} // RFC 8689 §5
+		mail.Envelope = &storepb.Envelope{RequireTls: true} // RFC 8689 §5
 	}
-	n.ID = op.QueueId
 	n.RetryUntil = n.Now.Add(m.cfg.Policy().filled().MaxAge - m.now().age(n.Recipients[0]))
 	for _, e := range n.Recipients {
-		op.Ends = append(op.Ends, &storepb.QueueEnd{Ref: refOf(e), Warned: n.Kind == store.NoticeDelayed})
+		mail.Ends = append(mail.Ends, &storepb.QueueEnd{Ref: refOf(e), Warned: n.Kind == store.NoticeDelayed})
 	}
-	op.Origin.Recipients = []string{n.To}
-	_, err := m.cfg.Store.AddMessage(ctx, op, func(w io.Writer) error {
+	mail.Write = func(w io.Writer, _ []string) error {
 		if _, err := io.WriteString(w, "Return-Path: <>\r\n"); err != nil {
 			return err
 		}
 		return m.cfg.Notices.Write(ctx, w, n)
-	})
-	if err != nil {
+	}
+	if err := pipeline.Bounce.Send(ctx, m.cfg.Store, mail); err != nil {
 		return fmt.Errorf("send a DSN for %s: %w", n.Message.QueueId, err)
 	}
 	m.cfg.Metrics.Notices.WithLabelValues(noticeName(n.Kind)).Inc()
-	m.cfg.Logger.Info("sent a delivery status notification", "msg", n.Message.QueueId, "kind", noticeName(n.Kind), "notice", op.QueueId, "recipients", len(n.Recipients))
+	m.cfg.Logger.Info("sent a delivery status notification", "msg", n.Message.QueueId, "kind", noticeName(n.Kind), "notice", n.ID, "recipients", len(n.Recipients))
 	return nil
 }
 
@@ -189,11 +190,6 @@ func (m *Manager) postmaster(ctx context.Context, domain string) ([]state.Recipi
 	return m.cfg.Resolver.Postmaster(ctx)
 }
 
-// leadsElsewhere reports whether the entries for a notice say that its recipient is not local.
-func (n *Notice) leadsElsewhere(entries []*storepb.QueueEntry) bool {
-	return len(entries) == 1 && entries[0].Address == n.To
-}
-
 // senderRemoved reports whether the account that submitted a message no longer exists.
 func (m *Manager) senderRemoved(msg *Message) bool {
 	if msg.Account == 0 {
@@ -206,34 +202,29 @@ func (m *Manager) senderRemoved(msg *Message) bool {
 }
 
 // address finds who gets a notice. What its sender's own site does not know goes to a postmaster, if it is bad news.
-func (m *Manager) address(ctx context.Context, n *Notice, op *storepb.AddMessage) error {
+func (m *Manager) address(ctx context.Context, n *Notice) (pipeline.Route, error) {
 	if !n.Postmaster {
-		targets, entries, err := m.resolveAddress(ctx, n.To, nil)
-		if err == nil && (!n.leadsElsewhere(entries) || entries[0].Account != 0) && m.senderRemoved(n.Message) {
+		route, err := pipeline.Resolve(ctx, m.cfg.Resolver, n.To)
+		n.Elsewhere = len(route.To) == 1 && route.To[0].Remote && route.To[0].Address == n.To
+		if err == nil && !n.Elsewhere && m.senderRemoved(n.Message) {
 			err = store.ErrNotFound // whoever has the address now must not read that account's mail
 		}
 		switch {
 		case err == nil:
-			op.Targets, op.Queued = targets, entries
-			n.Elsewhere = n.leadsElsewhere(entries)
-			return nil
+			return route, nil
 		case !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrInvalid):
-			return fmt.Errorf("find the sender %s: %w", n.To, err)
+			return route, fmt.Errorf("find the sender %s: %w", n.To, err)
 		}
 		n.Postmaster = true
 	}
 	boxes, err := m.postmaster(ctx, n.Domain)
 	if err != nil {
-		return fmt.Errorf("find a postmaster: %w", err)
+		return pipeline.Route{}, fmt.Errorf("find a postmaster: %w", err)
 	}
 	if len(boxes) == 0 {
-		return errNobody
+		return pipeline.Route{}, errNobody
 	}
 	m.untold.Store(0)
-	op.Targets, op.Queued = m.splitRecipients(boxes)
-	for _, e := range op.Queued {
-		e.Notify = uint32(store.NotifyNever) // or a postmaster who cannot be reached would be told of that, and of that
-	}
 	n.To = boxes[0].Address
-	return nil
+	return pipeline.Route{To: boxes}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -17,10 +18,11 @@ import (
 // rewrite makes of a message what the checks change in it, and puts that in its place in one step. Messages with a mark take the same way: their entries
 // come anew, and say so.
 func (m *Manager) rewrite(ctx, writing context.Context, msg *Message, items []*activeEntry, v Verdict) error {
-	status := ""
-	if v.Hold && v.Unchecked { // the checks will see it as it came
-		status, v = store.StatusUnchecked, Verdict{Hold: true, Reason: v.Reason}
+	unchecked := v.Hold && v.Unchecked
+	if unchecked { // the checks will see it as it came
+		v = Verdict{Hold: true, Reason: v.Reason}
 	}
+	wait := pipeline.Wait{Filtered: true, Unchecked: unchecked, Held: v.Hold, Quarantined: v.Quarantine, Junk: v.Junk}
 	op := &storepb.AddMessage{QueueId: msg.QueueId, EnvelopeFrom: msg.EnvelopeFrom, Envelope: msg.Envelope,
 		Origin: &storepb.Origin{Client: msg.Client, Helo: msg.Helo, Account: msg.Account, MessageId: msg.MessageId, Listener: "checks", Checks: clip(v.Reason, 900)}}
 	forged := msg.Account == 0 && (v.Junk || v.Quarantine) // as likely as not, so its sender gets no DSN
@@ -35,8 +37,8 @@ func (m *Manager) rewrite(ctx, writing context.Context, msg *Message, items []*a
 			return err
 		}
 		op.Ends = append(op.Ends, &storepb.QueueEnd{Ref: refOf(it.entry), Moved: true})
-		e := &storepb.QueueEntry{Queue: uint32(store.QueueIn), Address: address, Original: it.entry.Original, Warned: it.entry.Warned, Orcpt: it.entry.Orcpt, Notify: it.entry.Notify,
-			Judged: true, Status: status, Junk: v.Junk && !v.Quarantine, Held: v.Hold || v.Quarantine, Quarantined: v.Quarantine}
+		e := wait.Entry(address, it.entry.Orcpt, store.Notify(it.entry.Notify))
+		e.Original, e.Warned = it.entry.Original, it.entry.Warned
 		if forged && e.Junk {
 			e.Notify = uint32(store.NotifyNever)
 		}

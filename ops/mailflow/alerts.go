@@ -4,15 +4,18 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"strings"
 	"time"
 
 	"golang.org/x/time/rate"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -40,7 +43,7 @@ func (s reserveStore) AddMessage(ctx context.Context, msg *storepb.AddMessage, w
 		return nil, err
 	}
 	defer body.Abort() // does nothing after AddMessage
-	if msg.Summary, err = writeSummarized(body, write); err != nil {
+	if err := pipeline.WriteBody(body, msg, write); err != nil {
 		return nil, err
 	}
 	if !s.allowance.AllowN(time.Now(), int(body.Size())) {
@@ -53,16 +56,26 @@ func (s reserveStore) AddMessage(ctx context.Context, msg *storepb.AddMessage, w
 // routes, TLS policies and DKIM keys of queued mail. It needs no quorum and no disk space. It returns
 // one outcome per address.
 func (f *Flow) SendDirect(ctx context.Context, queueID string, text func(dsn.Language) (subject, body string), to []string) ([]queue.Outcome, error) {
-	var raw bytes.Buffer
-	summary, err := writeSummarized(&raw, func(w io.Writer) error { return f.Letters().Write(w, text, to, queueID) })
-	if err != nil {
-		return nil, err
-	}
-	m := &queue.Message{QueueMessage: &storepb.QueueMessage{QueueId: queueID}, Summary: summary,
-		Open: func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(raw.Bytes())), nil }}
-	var entries []*storepb.QueueEntry
+	mail := pipeline.SystemMail{QueueID: queueID, Write: func(w io.Writer, to []string) error { return f.Letters().Write(w, text, to, queueID) }}
 	for _, address := range to {
-		entries = append(entries, &storepb.QueueEntry{Queue: uint32(store.QueueRemote), Address: address, Notify: uint32(store.NotifyNever)})
+		mail.To = append(mail.To, pipeline.Direct(state.Recipient{Address: address, Remote: true})...)
 	}
-	return f.refusals.Sender.Send(ctx, m, entries), nil
+	var outcomes []queue.Outcome
+	err := pipeline.Notification.Send(ctx, pipeline.SinkFunc(func(msg *storepb.AddMessage, write func(io.Writer) error) error {
+		var raw bytes.Buffer
+		if err := pipeline.WriteBody(&raw, msg, write); err != nil {
+			return err
+		}
+		sent := f.refusals.Sender.Send(ctx, &queue.Message{QueueMessage: &storepb.QueueMessage{QueueId: queueID}, Summary: msg.Summary,
+			Open: func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(raw.Bytes())), nil }}, msg.Queued)
+		byAddress := map[string]queue.Outcome{} // a repeated address has one entry
+		for i, e := range msg.Queued {
+			byAddress[strings.ToLower(e.Address)] = sent[i]
+		}
+		for _, address := range to {
+			outcomes = append(outcomes, byAddress[strings.ToLower(address)])
+		}
+		return nil
+	}), mail)
+	return outcomes, store.IgnoreNotFound(err)
 }

@@ -3,11 +3,10 @@ package mailflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/ops/directory"
-	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"
@@ -24,15 +23,7 @@ func (s queueStore) OpenBody(ctx context.Context, id store.BodyID) (io.ReadClose
 }
 
 func (s queueStore) AddMessage(ctx context.Context, msg *storepb.AddMessage, write func(io.Writer) error) (*storepb.Result, error) {
-	body, err := s.NewBody()
-	if err != nil {
-		return nil, err
-	}
-	defer body.Abort() // does nothing after AddMessage
-	if msg.Summary, err = writeSummarized(body, write); err != nil {
-		return nil, err
-	}
-	return s.Replica.AddMessage(ctx, body, msg)
+	return pipeline.Commit(ctx, s.Replica, msg, write)
 }
 
 func (s queueStore) PutBody(ctx context.Context, c *storepb.RuledCopy, write func(io.Writer) error) error {
@@ -41,21 +32,13 @@ func (s queueStore) PutBody(ctx context.Context, c *storepb.RuledCopy, write fun
 		return err
 	}
 	defer body.Abort()
-	if c.Summary, err = writeSummarized(body, write); err != nil {
+	var msg storepb.AddMessage
+	if err := pipeline.WriteBody(body, &msg, write); err != nil {
 		return err
 	}
-	c.ThreadKeys = replica.ThreadKeys(c.Summary)
+	c.Summary, c.ThreadKeys = msg.Summary, replica.ThreadKeys(msg.Summary)
 	c.Body, err = body.Finish(ctx)
 	return err
-}
-
-// writeSummarized writes a message to body and returns its summary.
-func writeSummarized(body io.Writer, write func(io.Writer) error) ([]byte, error) {
-	summary := mime.NewSummarizer()
-	if err := write(io.MultiWriter(body, summary)); err != nil {
-		return nil, fmt.Errorf("write the message: %w", err)
-	}
-	return summary.Summary().Marshal(), nil
 }
 
 // queueResolver adapts the directory to queue.Resolver.

@@ -77,13 +77,7 @@ func lateVerdict(v filter.Verdict, own bool) queue.Verdict {
 	bounce := own && v.Blocked()
 	out := queue.Verdict{Stranger: !own, Reject: bounce, Quarantine: v.Action >= filter.Quarantine && !bounce, Tempfail: v.Action == filter.Tempfail,
 		Hold: v.Action == filter.Hold, Junk: v.Action == filter.Junk || v.Junk, Unchecked: v.Unchecked, Headers: v.Headers, Changes: v.Changes}
-	reasons := v.Notes
-	if v.Reply != "" {
-		reasons = append([]string{v.Reply}, reasons...)
-	} else if len(v.Rules) > 0 {
-		reasons = append([]string{v.Action.String() + " by rule " + strings.Join(v.Rules, ", ")}, reasons...)
-	}
-	out.Reason = strings.Join(reasons, "; ")
+	out.Reason = v.Reason()
 	return out
 }
 

@@ -48,6 +48,7 @@ var importTable = []struct {
 	{"protocol/connection", []string{"=store", "protocol/sasl", "protocol/carry"}},
 	{"protocol/membudget", []string{"=store"}},
 	{"protocol/sortkey", []string{"=store", "protocol/membudget"}},
+	{"internal/pipeline", session},
 	{"protocol/smtp/smtpd", session},
 	{"protocol/sieve/scripts", session},
 	{"protocol/sieve/managesieved", session},
@@ -109,6 +110,8 @@ func mayImport(from, to string) bool {
 		return false
 	}
 	switch {
+	case to == "internal/pipeline": // it is in the layer of the sessions
+		to = "store/replica"
 	case under(to, "internal") && to != "internal/pause":
 		return !under(from, "jepsen")
 	case under(from, "ops") && under(to, "ops"):

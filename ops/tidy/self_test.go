@@ -49,6 +49,8 @@ func TestRules(t *testing.T) {
 		{"imports", "others", "store/durable/a.go", `package durable; import "github.com/cockroachdb/pebble/v2/vfs"`, ""},
 		{"imports", "code at the root", "a.go", `package a`, "no Go code at the root"},
 
+		{"pipeline", "an entry", "queue/a.go", `package queue; import "github.com/quorumail/quorumail/store/storepb"; var x = []*storepb.QueueEntry{{Queue: 1}}`, "QueueEntry"},
+		{"pipeline", "an origin", "queue/a.go", `package queue; import "github.com/quorumail/quorumail/store/storepb"; var x = storepb.Origin{Listener: "new"}`, "Origin"},
 		{"composer", "a MIME field", "queue/a.go", `package queue; var x = "A: b\r\nContent-Type: " + y`, "Content-Type"},
 		{"composer", "a concatenated field", "queue/a.go", `package queue; var x = "Subject: " + y + "\r\n"`, "Subject"},
 		{"composer", "an encoder", "queue/a.go", `package queue; import m "mime"; var x = m.QEncoding`, "QEncoding"},

@@ -39,6 +39,7 @@ func (f *goFile) finding(rule string, pos token.Pos, text string) finding {
 // rules look at one file each.
 var rules = map[string]func(*goFile) []finding{
 	"imports":    checkImports,
+	"pipeline":   checkPipeline,
 	"composer":   checkComposer,
 	"init":       checkInit,
 	"readers":    checkReaders,

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -185,4 +186,15 @@ type Checker interface {
 	Check(ctx context.Context, m *Message) (Verdict, error)
 	// NeedsContent tells whether Check may call Message.Open for messages of the direction.
 	NeedsContent(d Direction) bool
+}
+
+// Reason returns the text for the trace and the queue.
+func (v Verdict) Reason() string {
+	reasons := v.Notes
+	if v.Reply != "" {
+		reasons = append([]string{v.Reply}, reasons...)
+	} else if len(v.Rules) > 0 {
+		reasons = append([]string{v.Action.String() + " by rule " + strings.Join(v.Rules, ", ")}, reasons...)
+	}
+	return strings.Join(reasons, "; ")
 }

@@ -9,15 +9,14 @@ package letter
 import (
 	"context"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/dsn"
-	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -77,23 +76,12 @@ func (s *Sender) SendWith(ctx context.Context, l Letter, change record.Change) (
 // Send delivers a letter.
 func (s *Sender) Send(ctx context.Context, l Letter) error {
 	now := s.Now()
-	_, offset := now.Zone()
-	op := &storepb.AddMessage{QueueId: smtp.NewQueueID(now), Origin: &storepb.Origin{Listener: "notice"}, Memos: []*storepb.MemoChange{l.Memo}}
-	op.Memos = append(op.Memos, l.MoreMemos...)
-	for _, to := range l.To {
-		switch {
-		case to.Remote:
-			op.Queued = append(op.Queued, &storepb.QueueEntry{Queue: uint32(store.QueueRemote), Address: to.Address, Notify: uint32(store.NotifyNever)})
-		case slices.ContainsFunc(op.Targets, func(t *storepb.Target) bool { return t.Account == uint64(to.Account) }):
-			continue
-		default:
-			op.Targets = append(op.Targets, &storepb.Target{Account: uint64(to.Account), InternalDateUnix: now.Unix(), InternalDateZone: int32(offset / 60),
-				Ruling: &storepb.Ruling{Kind: uint32(store.RulingExempt)}})
-		}
-		op.Origin.Recipients = append(op.Origin.Recipients, to.Address)
+	id, memos := smtp.NewQueueID(now), l.MoreMemos
+	if l.Memo != nil {
+		memos = append([]*storepb.MemoChange{l.Memo}, memos...)
 	}
-	_, err := s.Store.AddMessage(ctx, op, func(w io.Writer) error { return s.write(w, l, op.Origin.Recipients, op.QueueId) })
-	return err
+	return pipeline.Notification.Send(ctx, s.Store, pipeline.SystemMail{QueueID: id, Now: now, To: pipeline.Direct(l.To...), Memos: memos,
+		Write: func(w io.Writer, to []string) error { return s.write(w, l, to, id) }})
 }
 
 // Write writes a letter, for a caller that delivers it by itself.

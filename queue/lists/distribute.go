@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/approval"
@@ -95,29 +96,36 @@ func (s *Service) whyUndeliverable(l List, split queue.Splitter) (reason string,
 	return reason, nil
 }
 
-// accept replaces a post by the list's copy, and files that in the archive, in one command.
+// accept makes the list's copy of a post, which then waits in the queue for the other stages.
 func (s *Service) accept(ctx context.Context, e *storepb.QueueEntry, p *post, l List) error {
+	var once *storepb.MemoChange
+	return pipeline.List.RunRange(pipeline.Receive, pipeline.Normalize, pipeline.Steps{
+		pipeline.Receive: func() (err error) {
+			// If another path wins the race, the command conflicts, and the queue's next attempt ends the entry.
+			once, err = accepted.Put(record.Site, acceptedKey(p, l), "").IfRevision(0).Memo()
+			return err
+		},
+		pipeline.Normalize: func() error { return s.replaceByCopy(ctx, e, p, l, once) },
+	})
+}
+
+// replaceByCopy replaces a post by the list's copy, and files that in the archive, in one command.
+func (s *Service) replaceByCopy(ctx context.Context, e *storepb.QueueEntry, p *post, l List, once *storepb.MemoChange) error {
 	rewrite, err := p.needsRewrite(ctx, l)
 	if err != nil {
 		return err
 	}
-	// If another path wins the race, the command conflicts, and the queue's next attempt ends the entry.
-	once, err := accepted.Put(record.Site, acceptedKey(p, l), "").IfRevision(0).Memo()
-	if err != nil {
-		return err
-	}
+	next := pipeline.Entry(state.Recipient{Address: l.Address, List: true}, store.NotifyNever)
+	next.ListStage, next.ListRewriteFrom = uint32(store.ListFanOut), rewrite
 	// The queue id and the origin stay: the trace continues, and the sender's restrictions still apply.
 	op := &storepb.AddMessage{QueueId: p.QueueId, EnvelopeFrom: l.address(store.ListBounce), Envelope: p.Envelope,
 		Origin: &storepb.Origin{Listener: store.ListenerList, Client: p.Client, Helo: p.Helo, Account: p.Account, MessageId: p.MessageId},
 		Memos:  []*storepb.MemoChange{once},
 		Ends:   []*storepb.QueueEnd{{Ref: refOf(e), Moved: true}},
-		Queued: []*storepb.QueueEntry{{Queue: uint32(store.QueueRemote), Address: l.Address, Notify: uint32(store.NotifyNever),
-			ListStage: uint32(store.ListFanOut), ListRewriteFrom: rewrite}}}
+		Queued: []*storepb.QueueEntry{next}}
 	if l.Archive {
-		now := s.cfg.Now()
-		_, offset := now.Zone()
-		op.Targets = []*storepb.Target{{Account: uint64(l.ArchiveAccount), Mailbox: uint64(l.ArchiveFolder), EnforceQuota: true,
-			InternalDateUnix: now.Unix(), InternalDateZone: int32(offset / 60), Ruling: &storepb.Ruling{Kind: uint32(store.RulingExempt)}}}
+		archive := pipeline.ExemptTarget(state.Recipient{Account: l.ArchiveAccount, Mailbox: l.ArchiveFolder}, s.cfg.Now())
+		archive.EnforceQuota, op.Targets = true, []*storepb.Target{archive}
 	}
 	_, err = s.cfg.Store.AddMessage(ctx, op, func(w io.Writer) error {
 		body, err := p.open(ctx)
@@ -152,33 +160,46 @@ func (s *Service) fanOut(ctx context.Context, msg *queue.Message, e *storepb.Que
 	}
 	members = slices.DeleteFunc(members, func(m Member) bool { return m.Status != Subscribed || m.key <= string(e.ListCursor) })
 	for cursor := e.ListCursor; ; {
-		batch := members[:min(len(members), state.MaxFanOut)]
 		op := &storepb.QueueFanOut{Ref: refOf(e), From: cursor}
-		if members = members[len(batch):]; len(members) > 0 {
-			op.To = []byte(batch[len(batch)-1].key)
-		}
-		recipients := make([]state.Recipient, len(batch))
-		for i, m := range batch {
-			recipients[i] = m.Recipient
-		}
-		to, _, err := split(recipients) // members of other batches may accept the post
-		if err != nil {
-			return nil, err
-		}
-		if err := s.limit(ctx, msg, e.Address, added, to.Entries); err != nil {
-			return nil, err
-		}
-		op.Targets, op.Entries = to.Targets, to.Entries
-		for _, next := range op.Entries {
-			if store.Queue(next.Queue) == store.QueueRemote && next.ListStage == 0 {
-				next.ListStage, next.ListRewriteFrom = uint32(store.ListCopy), e.ListRewriteFrom
-			}
-		}
-		if err := s.serve(ctx, op); err != nil || op.To == nil {
+		var batch []state.Recipient
+		var to *storepb.QueueRoute
+		err := pipeline.List.RunRange(pipeline.Expand, pipeline.Queue, pipeline.Steps{
+			pipeline.Expand: func() error { batch, members, op.To = nextBatch(members); return nil },
+			pipeline.Authorize: func() (err error) {
+				if to, _, err = split(batch); err != nil { // members of other batches may accept the post
+					return err
+				}
+				return s.limit(ctx, msg, e.Address, added, to.Entries)
+			},
+			pipeline.Store: func() error { op.Targets, op.Entries = to.Targets, asMemberCopies(to.Entries, e); return nil },
+			pipeline.Queue: func() error { return s.serve(ctx, op) },
+		})
+		if err != nil || op.To == nil {
 			return nil, err
 		}
 		cursor = op.To
 	}
+}
+
+// nextBatch takes as many members as one command serves. The cursor is nil after the last batch.
+func nextBatch(members []Member) (batch []state.Recipient, rest []Member, cursor []byte) {
+	n := min(len(members), state.MaxFanOut)
+	for _, m := range members[:n] {
+		batch = append(batch, m.Recipient)
+	}
+	if n < len(members) {
+		cursor = []byte(members[n-1].key)
+	}
+	return batch, members[n:], cursor
+}
+
+func asMemberCopies(entries []*storepb.QueueEntry, post *storepb.QueueEntry) []*storepb.QueueEntry {
+	for _, e := range entries {
+		if store.Queue(e.Queue) == store.QueueRemote && e.ListStage == 0 {
+			e.ListStage, e.ListRewriteFrom = uint32(store.ListCopy), post.ListRewriteFrom
+		}
+	}
+	return entries
 }
 
 func (s *Service) serve(ctx context.Context, op *storepb.QueueFanOut) error {

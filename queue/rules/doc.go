@@ -14,7 +14,8 @@
 // # Files
 //
 // sorter.go and trial.go are the ways in; run.go runs the scripts; ruling.go goes through their actions, for which there are file.go, forward.go,
-// vacation.go and notice.go; automatic.go tells what no person wrote; loop.go stops forwarding loops; policy.go asks the site's policy and the scanners;
+// vacation.go and notice.go; audience.go finds and authorises their recipients;
+// automatic.go tells what no person wrote; loop.go stops forwarding loops; policy.go asks the site's policy and the scanners;
 // budget.go limits the copies of one message; failure.go tells the owner of a
 // rule that fails, and unsent.go of mail that did not leave.
 //

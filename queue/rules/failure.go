@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -46,17 +48,20 @@ func (r *run) tellOfFailure(ctx context.Context) error {
 
 // addLetter adds a letter to the ruling for the account whose memo once is; for the postmaster where that is the site's.
 func (r *run) addLetter(ctx context.Context, once *storepb.MemoChange, text func(dsn.Language) (subject, body string)) error {
-	c, to := &storepb.RuledCopy{Once: once, Filings: []*storepb.Filing{{}}}, r.owner.Address
+	c, to := &storepb.RuledCopy{Once: once, Filings: []*storepb.Filing{{}}}, []state.Recipient{{Account: r.account, Address: r.owner.Address}}
 	if store.AccountID(once.Account) == scripts.Site {
 		boxes, err := r.Directory.Postmaster(ctx)
 		if err != nil || len(boxes) == 0 {
 			return nil // the message does not wait for that; the next one tries again
 		}
-		c.Filings, c.Entries, to = nil, entriesOf(boxes), boxes[0].Address
+		c.Filings, c.Entries, to = nil, entriesOf(boxes), boxes
 	}
-	c.Note = oneLine(i18n.Stored("userfilter.failure-notified", "sent a failure notification to %s", to))
+	c.Note = oneLine(i18n.Stored("userfilter.failure-notified", "sent a failure notification to %s", to[0].Address))
 	r.identify(c)
-	return r.addNotice(ctx, c, func(w io.Writer) error { return r.Letters.Write(w, text, []string{to}, c.QueueId) })
+	// It is committed with the delivery, as a part of the ruling, which can hold no targets.
+	ruling := pipeline.SinkFunc(func(_ *storepb.AddMessage, write func(io.Writer) error) error { return r.addNotice(ctx, c, write) })
+	return pipeline.Notification.Send(ctx, ruling, pipeline.SystemMail{QueueID: c.QueueId, Now: r.now, To: pipeline.Direct(to...),
+		Write: func(w io.Writer, to []string) error { return r.Letters.Write(w, text, to[:1], c.QueueId) }})
 }
 
 // ownerOf finds whose a script is. An account may have named its own as those of the site are shown.

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -9,12 +8,12 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/dkim"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -24,37 +23,33 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 	if why := r.spam(); why != "" {
 		return why
 	}
-	memos, err := r.checkLoop(a)
-	if err != nil {
-		return err
-	}
-	entries, err := r.entriesFor(ctx, a, a.Address)
-	if err != nil {
-		return err
-	}
-	entries = slices.DeleteFunc(entries, func(e *storepb.QueueEntry) bool {
-		return e.Account == r.owner.Id || slices.Contains(r.message.Via, e.Account)
+	var memos []*storepb.MemoChange
+	var c *storepb.RuledCopy
+	to := &audience{named: []string{a.Address}}
+	err := pipeline.Forward.Run(pipeline.Steps{
+		pipeline.Receive: func() (err error) { memos, err = r.checkLoop(a); return err },
+		pipeline.Normalize: func() error {
+			if r.falsifies(a.Edits) {
+				a.Edits = sieve.HeaderEdits{}
+			}
+			return nil
+		},
+		pipeline.Expand:    func() error { return r.expand(ctx, a, to) },
+		pipeline.Authorize: func() error { return r.authorize(ctx, a, to) },
+		pipeline.Filter: func() error {
+			return r.checkPolicy(ctx, a, to.named, to.entries, func() io.Reader { return r.mail.Edited(a.Edits) })
+		},
+		pipeline.Store: func() (err error) { c, err = r.copyWith(ctx, a.Edits); return err },
+		pipeline.Queue: func() error { r.addForward(a, c, to.entries, memos); return nil },
 	})
-	if len(entries) == 0 {
-		return goesRound()
-	}
-	if entries = r.notReached(a, entries); len(entries) == 0 { // for example, a script and the setting name the same address
+	if errors.Is(err, errReached) { // for example, a script and the setting name the same address
 		r.note(a, i18n.Stored("userfilter.duplicate-forward", "no second copy for %s: another redirect reaches the same recipient", a.Address))
 		return nil
 	}
-	if entries, err = r.withinBudget(ctx, a, entries); err != nil {
-		return err
-	}
-	if r.falsifies(a.Edits) {
-		a.Edits = sieve.HeaderEdits{}
-	}
-	if err := r.checkPolicy(ctx, a, []string{a.Address}, entries, func() io.Reader { return r.mail.Edited(a.Edits) }); err != nil {
-		return err
-	}
-	c, err := r.copyWith(ctx, a.Edits)
-	if err != nil {
-		return err
-	}
+	return err
+}
+
+func (r *run) addForward(a sieve.Action, c *storepb.RuledCopy, entries []*storepb.QueueEntry, memos []*storepb.MemoChange) {
 	for _, memo := range memos {
 		r.remember(memo)
 	}
@@ -67,7 +62,6 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 	}
 	c.Entries = append(c.Entries, entries...)
 	r.note(a, withEdits(i18n.Stored("userfilter.forwarded", "forwarded to %s", a.Address), a.Edits))
-	return nil
 }
 
 // silenceForwards keeps the sender from hearing that a message did not arrive of which its recipient has a copy, or that he did not send. Nor does
@@ -114,46 +108,4 @@ func (r *run) writtenHere() bool {
 		_, err := r.view.Domain(a.Domain)
 		return err == nil
 	})
-}
-
-// entriesFor has a message of the account's rules wait for all who are behind an address. Those here get it from the queue "local", through their own rules.
-func (r *run) entriesFor(ctx context.Context, a sieve.Action, address string) ([]*storepb.QueueEntry, error) {
-	to, err := smtp.ParseAddress(address)
-	if err != nil {
-		return nil, newFault(i18n.New("userfilter.invalid-address", "%.200q is not a valid email address", address))
-	}
-	boxes, local, err := r.Directory.Resolve(ctx, to)
-	switch {
-	case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrTooLarge):
-		return nil, newFault(i18n.New("userfilter.unknown-address", "the local address %s does not exist or has too many recipients", to))
-	case err != nil:
-		if suspended, _ := r.view.IsDomainSuspended(to.Domain); suspended {
-			return nil, withheld(i18n.Stored("userfilter.domain-suspended", "the recipient's domain is suspended"))
-		}
-		return nil, err
-	case !local:
-		boxes = []state.Recipient{{Address: to.String(), Remote: true}}
-	}
-	if slices.ContainsFunc(boxes, func(b state.Recipient) bool { return b.Remote }) {
-		if ok, err := r.Limiter.Permits(ctx, r.account, to, a.Kind == sieve.Vacation); err != nil || !ok || !r.takeRate(a) {
-			return nil, cmp.Or[error](err, withheld(i18n.Stored("userfilter.rate-limited", "the account is blocked from sending or has reached its hourly recipient limit")))
-		}
-	}
-	entries := entriesOf(boxes)
-	if len(boxes) == 1 && !boxes[0].Remote {
-		entries[0].Address = to.Canonical() // with its detail
-	}
-	return r.unrestricted(a, entries)
-}
-
-// entriesOf are entries of whose failure nobody is told.
-func entriesOf(boxes []state.Recipient) (entries []*storepb.QueueEntry) {
-	for _, b := range boxes {
-		e := &storepb.QueueEntry{Queue: uint32(store.QueueLocal), Address: b.Address, Account: uint64(b.Account), Notify: uint32(store.NotifyNever)}
-		if b.Remote {
-			e.Queue = uint32(store.QueueRemote)
-		}
-		entries = append(entries, e)
-	}
-	return entries
 }

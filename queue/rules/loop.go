@@ -6,9 +6,10 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
-	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/queue/filter/origin"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -36,10 +37,14 @@ func (r *run) checkLoop(a sieve.Action) ([]*storepb.MemoChange, error) {
 		id = r.message.QueueId
 	}
 	once, before, err := r.memo(r.account, memoForwarded, forwardedFor, id, r.header.Get("Date"), r.header.Get("Subject"), strings.ToLower(a.Address))
+	forwardedBy := pipeline.DeliveredTo(r.header, origin.IsFetched(r.message.Client))
+	if _, isNamed := forwardedBy[strings.ToLower(a.Address)]; isNamed { // the destination may refuse it as a loop
+		r.keepInstead(a)
+	}
 	switch {
 	case err != nil:
 		return nil, err
-	case len(r.message.Via) >= maxVia, r.wasDeliveredTo(r.owner.Address), r.wasDeliveredTo(a.Address), r.automatic() != "" && r.isFrom(a.Address):
+	case len(r.message.Via) >= maxVia, forwardedBy[strings.ToLower(r.owner.Address)], forwardedBy[strings.ToLower(a.Address)], r.automatic() != "" && r.isFrom(a.Address):
 		return nil, goesRound()
 	case before:
 		return nil, withheld(i18n.Stored("userfilter.already-forwarded", "the message was already forwarded to this address"))
@@ -51,12 +56,6 @@ func (r *run) checkLoop(a sieve.Action) ([]*storepb.MemoChange, error) {
 		err = withheld(i18n.Stored("userfilter.reply-limit", "the account has forwarded %d bounces and auto-replies today, which may be a mail loop", maxRepliesPerDay))
 	}
 	return []*storepb.MemoChange{once, count}, err
-}
-
-func (r *run) wasDeliveredTo(address string) bool {
-	return slices.ContainsFunc(r.header.Values("Delivered-To"), func(v string) bool {
-		return strings.EqualFold(mime.DecodeHeader(strings.Trim(v, "<> \t")), address)
-	})
 }
 
 // isFrom reports whether an address is the message's author or envelope sender.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/compose"
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -26,33 +28,40 @@ func (r *run) notifyOthers(ctx context.Context, a sieve.Action) (err error) {
 	}
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Notice.To, a.Notice.Cc))))
 	c := &storepb.RuledCopy{Note: said(a, i18n.Stored("userfilter.notified", "sent a notification to %s", strings.Join(all, ", ")))}
-	for _, address := range all {
-		entries, err := r.entriesFor(ctx, a, address)
-		if err != nil {
-			return err
-		}
-		c.Entries = append(c.Entries, entries...)
-	}
-	if c.Entries = r.notReached(a, c.Entries); len(c.Entries) == 0 {
-		return withheld(i18n.Stored("userfilter.duplicate-notify", "another notify action reaches the same recipients"))
-	}
-	if c.Entries, err = r.withinBudget(ctx, a, c.Entries); err != nil {
-		return err
-	}
-	r.markReached(a, c.Entries)
 	// RFC 5436 §2.7.1: whoever gets it learns whom to ask to stop.
 	fields := compose.Addresses("To", a.Notice.To...) + compose.Addresses("Cc", a.Notice.Cc...) +
 		compose.Field("Auto-Submitted", "auto-notified"+compose.Param("owner-email", r.owner.Address)) + compose.Field("Importance", importance[a.Notice.Importance])
-	return r.send(ctx, a, c, all, r.owner.Address, fields)
+	if err = r.send(ctx, a, c, all, r.owner.Address, fields); errors.Is(err, errReached) {
+		return withheld(i18n.Stored("userfilter.duplicate-notify", "another notify action reaches the same recipients"))
+	}
+	return err
 }
 
 // send writes the notice of an action, with some more fields. from is its author if the action names none. It has no envelope sender, so that nothing
 // answers it (RFC 5230 §5.1).
-func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, to []string, from, fields string) error {
-	author, err := r.author(ctx, a, from)
-	if err != nil {
-		return err
-	}
+func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, named []string, from, fields string) error {
+	var text []byte
+	to := &audience{named: named}
+	return pipeline.AutoReply.Run(pipeline.Steps{
+		pipeline.Receive:   func() (err error) { text, err = r.composeNotice(ctx, a, c, from, fields); return err },
+		pipeline.Expand:    func() error { return r.expand(ctx, a, to) },
+		pipeline.Authorize: func() error { return r.authorize(ctx, a, to) },
+		pipeline.Filter: func() error {
+			r.markReached(a, to.entries)
+			return r.checkPolicy(ctx, a, named, to.entries, func() io.Reader { return bytes.NewReader(text) })
+		},
+		pipeline.Store: func() error { return r.fileOwnCopy(a, c) },
+		pipeline.Queue: func() error {
+			c.Entries = to.entries
+			return r.addNotice(ctx, c, func(w io.Writer) error {
+				_, err := fmt.Fprintf(w, "Return-Path: <>\r\n%s", text)
+				return err
+			})
+		},
+	})
+}
+
+func (r *run) fileOwnCopy(a sieve.Action, c *storepb.RuledCopy) error {
 	if fcc := a.Notice.Fcc; fcc != nil {
 		f, _, err := r.folder(*fcc)
 		if why, ok := err.(fault); ok { // RFC 8580 §3: the copy may go into a mailbox of our choice
@@ -63,21 +72,23 @@ func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, to
 		}
 		c.Filings = append(c.Filings, flagged(f, fcc.Flags))
 	}
+	return nil
+}
+
+func (r *run) composeNotice(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, from, fields string) ([]byte, error) {
+	author, err := r.author(ctx, a, from)
+	if err != nil {
+		return nil, err
+	}
 	r.identify(c)
 	text := bytes.NewBufferString(compose.Field("Message-ID", c.MessageId))
 	if err := r.writeNotice(text, a.Notice, author, fields); err != nil {
-		return err
+		return nil, err
 	}
 	if r.SizeLimit != nil && int64(text.Len()) > r.SizeLimit() {
-		return withheld(i18n.Stored("delivery.too-large", "the message size of %d bytes exceeds the server's limit of %d", text.Len(), r.SizeLimit()))
+		return nil, withheld(i18n.Stored("delivery.too-large", "the message size of %d bytes exceeds the server's limit of %d", text.Len(), r.SizeLimit()))
 	}
-	if err := r.checkPolicy(ctx, a, to, c.Entries, func() io.Reader { return bytes.NewReader(text.Bytes()) }); err != nil {
-		return err
-	}
-	return r.addNotice(ctx, c, func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "Return-Path: <>\r\n%s", text.Bytes())
-		return err
-	})
+	return text.Bytes(), nil
 }
 
 func (r *run) writeNotice(w io.Writer, n *sieve.Notice, author, fields string) error {

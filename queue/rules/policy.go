@@ -76,7 +76,7 @@ func (r *run) outgoing(to []string, content func() io.Reader) *filter.Message {
 		Open: func() (io.ReadCloser, error) { return io.NopCloser(content()), nil }}
 	m.From, _ = smtp.ParseAddress(r.owner.Address)
 	for _, address := range to {
-		recipient, _ := smtp.ParseAddress(address) // entriesFor has read it
+		recipient, _ := smtp.ParseAddress(address) // resolve has read it
 		m.Recipients = append(m.Recipients, recipient)
 	}
 	return m

@@ -34,7 +34,8 @@ func (r *run) unrestricted(a sieve.Action, entries []*storepb.QueueEntry) (kept 
 			r.keepInstead(a)
 		}
 	}
-	if len(kept) == 0 && len(entries) > 0 {
+	// A notification names all its recipients, in its header and in the trace.
+	if len(kept) < len(entries) && (len(kept) == 0 || a.Kind == sieve.Notify && len(a.Notice.To)+len(a.Notice.Cc) > 1) {
 		return nil, withheld(i18n.Stored("restriction.rules-internal", "the account may send only to internal addresses"))
 	}
 	return kept, nil

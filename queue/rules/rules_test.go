@@ -41,6 +41,8 @@ func TestWhereMailGoes(t *testing.T) {
 		"forged":              {script: `vacation "Away.";`, post: post{fields: "Authentication-Results: mx; spf=fail\r\n"}, want: "an/INBOX"},
 		"stopped":             {script: everything, stopped: true, want: "an/INBOX"},
 		"came back":           {script: `redirect "f@far.test";`, post: post{fields: "Delivered-To: An@example.org\r\n"}, want: "an/INBOX"},
+		"from the old server": {script: `redirect "f@far.test";`, post: post{fields: "Delivered-To: an@example.org\r\nReceived: by old.test\r\n"}, want: ">f@far.test"},
+		"seen by the target":  {script: `redirect "f@far.test";`, post: post{fields: "Delivered-To: f@far.test\r\nReceived: by far.test\r\n"}, want: "an/INBOX >f@far.test"},
 		"to itself":           {script: `redirect "an+x@example.org";`, want: "an/INBOX"},
 		"a ring":              {script: `redirect "binh@example.org";`, binh: `redirect "an@example.org";`, want: "binh/INBOX"},
 		"a ring with copies":  {script: `redirect :copy "binh@example.org";`, binh: `redirect :copy "an@example.org";`, want: "an/INBOX binh/INBOX"},

@@ -39,18 +39,13 @@ func (r *run) answer(ctx context.Context, a sieve.Action) error {
 			return cmp.Or[error](err, withheld(i18n.Stored("userfilter.replied-recently", "the sender already received one recently")))
 		}
 	}
-	c.Entries, err = r.entriesFor(ctx, a, sender.String())
-	if why, ok := err.(fault); ok { // which is the sender's
-		return withheld(why.English)
-	} else if err != nil {
-		return err
-	}
-	if len(c.Entries) > 1 {
-		return withheld(i18n.Stored("userfilter.group-sender", "the sender is a group"))
-	}
 	fields := compose.Addresses("To", sender.String()) + compose.Field("Auto-Submitted", "auto-replied") +
 		compose.InReplyTo(r.header.Get("Message-ID"), cmp.Or(r.header.Get("References"), r.header.Get("In-Reply-To"))) // RFC 5230 §5.8
-	return r.send(ctx, a, c, []string{sender.String()}, named[i].String(), fields)
+	err = r.send(ctx, a, c, []string{sender.String()}, named[i].String(), fields)
+	if why, ok := err.(fault); ok { // which is the sender's
+		return withheld(why.English)
+	}
+	return err
 }
 
 // ownAddresses tells the account's address, more that its script names, and that by which the message came unless it is a group's.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -29,39 +30,34 @@ const (
 	maxNoteBytes = 900
 )
 
-// deliver filters a message and stores it, in one command with the changes of the ledger.
+// deliver takes a message through the pipeline. The changes of the ledger go into the same command.
 func (r *run) deliver(ctx context.Context, m listed, c *content, changes []record.Change) error {
-	if err := r.local(func(v *state.View) error { return r.checkQuota(v, c.buffer.Size()) }); err != nil {
-		return err
-	}
-	h, err := c.header()
-	if err != nil {
-		return err
-	}
-	op := &storepb.AddMessage{QueueId: smtp.NewQueueID(r.cfg.Now())}
-	verdict, err := r.scan(ctx, op.QueueId, h, c)
-	if err != nil {
-		return err
-	}
 	// The client has a port, so it matches no trusted network. Without a client, the message would
 	// count as the site's own and get a DKIM signature when it is forwarded. The port also marks
-	// the message as fetched for origin.OriginalSender.
-	op.Origin = &storepb.Origin{Listener: "fetch", Client: r.peer, Helo: r.source.Value.Host, Tls: r.tls, Recipients: []string{r.address},
-		MessageId: note(h.Get("Message-ID")), Checks: reasonOf(verdict)}
-	top := strings.Join(verdict.Headers, "") + r.trace(op.QueueId)
+	// the message for origin.IsFetched.
+	op := &storepb.AddMessage{QueueId: smtp.NewQueueID(r.cfg.Now()), Origin: &storepb.Origin{Listener: "fetch", Client: r.peer, Helo: r.source.Value.Host, Tls: r.tls}}
 	stored := r.newContent()
 	defer stored.close()
-	if _, err := io.Copy(stored, io.MultiReader(strings.NewReader(top), mime.ChangeHeader(c.buffer.NewReader(), verdict.Changes))); err != nil {
-		return err
-	}
-	if verdict.Action >= filter.Hold {
-		op.Queued = []*storepb.QueueEntry{r.heldEntry(verdict)}
-	} else if err := r.file(ctx, op, m, verdict, stored); err != nil {
-		return err
-	}
-	err = r.write(changes, func(memos []*storepb.MemoChange) error {
-		op.Memos = memos
-		return r.store(ctx, op, stored)
+	var h mime.Header
+	var verdict filter.Verdict
+	err := pipeline.Fetch.Run(pipeline.Steps{
+		pipeline.Receive: func() (err error) { h, err = c.header(); return err },
+		pipeline.Expand: func() error {
+			op.Origin.Recipients = []string{r.address}
+			return r.local(func(v *state.View) error { return r.checkQuota(v, c.buffer.Size()) })
+		},
+		pipeline.Filter: func() (err error) { verdict, err = r.scan(ctx, op.QueueId, h, c); return err },
+		pipeline.Store: func() error {
+			op.Origin.MessageId, op.Origin.Checks = note(h.Get("Message-ID")), note(verdict.Reason())
+			top := strings.NewReader(strings.Join(verdict.Headers, "") + r.trace(op.QueueId))
+			if _, err := io.Copy(io.MultiWriter(stored, envelopeWriter{op}), io.MultiReader(top, mime.ChangeHeader(c.buffer.NewReader(), verdict.Changes))); err != nil {
+				return err
+			}
+			return r.file(ctx, op, m, verdict, stored)
+		},
+		pipeline.Queue: func() error {
+			return r.write(changes, func(memos []*storepb.MemoChange) error { op.Memos = memos; return r.store(ctx, op, stored) })
+		},
 	})
 	if err == nil {
 		r.fetched++
@@ -99,22 +95,12 @@ func (r *run) scan(ctx context.Context, queueID string, h mime.Header, c *conten
 	v, err := r.cfg.Scan(ctx, &filter.Message{QueueID: queueID, From: from, Recipients: []smtp.Address{to},
 		Direction: filter.In, Late: true, Fetched: true, Open: c.open})
 	if err == nil && (v.Action == filter.Tempfail || v.Action == filter.Hold && v.Unchecked) {
-		err = errors.New(reasonOf(v))
+		err = errors.New(note(v.Reason()))
 	}
 	if err != nil {
 		return v, skipError{errors.New(i18n.Stored("fetch.not-scanned", "a message could not be filtered, and stays on the server for now: %s", err))}
 	}
 	return v, c.buffer.Err() // a filter may have taken a failed read for the end of the message
-}
-
-func reasonOf(v filter.Verdict) string {
-	reasons := v.Notes
-	if v.Reply != "" {
-		reasons = append([]string{v.Reply}, reasons...)
-	} else if len(v.Rules) > 0 {
-		reasons = append([]string{v.Action.String() + " by rule " + strings.Join(v.Rules, ", ")}, reasons...)
-	}
-	return note(strings.Join(reasons, "; "))
 }
 
 // note makes a text from outside fit for a command.
@@ -129,24 +115,21 @@ func (r *run) trace(queueID string) string {
 		strings.ToUpper(src.Protocol), queueID, r.cfg.Now().Format(time.RFC1123Z), plaintext.ToPrintableASCII(src.User), src.Host)
 }
 
-// heldEntry holds a message for review. One that SMTP would have rejected is quarantined, because
-// its sender can no longer be told.
-func (r *run) heldEntry(v filter.Verdict) *storepb.QueueEntry {
-	return &storepb.QueueEntry{Queue: uint32(store.QueueIn), Address: r.address, Notify: uint32(store.NotifyNever), Held: true, Judged: true,
-		Quarantined: v.Action >= filter.Quarantine, Junk: v.Action == filter.Hold && v.Junk, Reason: reasonOf(v)}
-}
-
-// file addresses the message to Inbox or Junk, and runs the user's filters.
+// file addresses the message to Inbox or Junk, and runs the user's filters. A message that SMTP
+// would have rejected is quarantined, because its sender can no longer be told.
 func (r *run) file(ctx context.Context, op *storepb.AddMessage, m listed, v filter.Verdict, stored *content) error {
+	if v.Action >= filter.Hold {
+		wait := pipeline.Wait{Filtered: true, Held: true, Quarantined: v.Action >= filter.Quarantine, Junk: v.Junk, Reason: op.Origin.Checks}
+		op.Queued = append(op.Queued, wait.Entry(r.address, "", store.NotifyNever))
+		return nil
+	}
 	account, date := r.source.Account, r.cfg.Now()
 	if m.date.Unix() > 0 && m.date.Before(date) {
 		date = m.date
 	}
-	_, offset := date.Zone()
-	junk, decided := v.JunkFor[account]
-	junk = junk || !decided && v.Action == filter.Junk
-	t := &storepb.Target{Account: uint64(account), Recipient: r.address, InternalDateUnix: date.Unix(), InternalDateZone: int32(offset / 60),
-		EnforceQuota: true, Ruling: &storepb.Ruling{Junk: junk, Notify: uint32(store.NotifyNever)}}
+	junk := pipeline.Junk{Verdict: v.Action == filter.Junk, Except: v.JunkFor}.For(account)
+	t := pipeline.Target(state.Recipient{Account: account}, date)
+	t.Recipient, t.EnforceQuota, t.Ruling = r.address, true, &storepb.Ruling{Junk: junk, Notify: uint32(store.NotifyNever)}
 	if junk {
 		_ = r.local(func(v *state.View) error { // without a Junk folder the message goes to Inbox
 			id, err := v.MailboxForUse(account, state.JunkUse)
@@ -166,19 +149,12 @@ func (r *run) file(ctx context.Context, op *storepb.AddMessage, m listed, v filt
 }
 
 func (r *run) store(ctx context.Context, op *storepb.AddMessage, c *content) error {
-	body, err := r.cfg.Store.NewBody()
-	if err != nil {
-		return err
-	}
-	defer body.Abort() // does nothing after AddMessage
-	summarizer := mime.NewSummarizer()
-	if _, err := io.Copy(io.MultiWriter(body, summarizer, envelopeWriter{op}), c.buffer.NewReader()); err != nil {
-		return err
-	}
-	op.Summary = summarizer.Summary().Marshal()
-	ctx, cancel := context.WithTimeout(ctx, addTimeout+time.Duration(body.Size()/addPace)*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, addTimeout+time.Duration(c.buffer.Size()/addPace)*time.Second)
 	defer cancel()
-	_, err = r.cfg.Store.AddMessage(ctx, body, op)
+	_, err := pipeline.Commit(ctx, r.cfg.Store, op, func(w io.Writer) error {
+		_, err := io.Copy(w, c.buffer.NewReader())
+		return err
+	})
 	if errors.Is(err, store.ErrOverQuota) || errors.Is(err, store.ErrBacklogFull) {
 		return errMailboxFull()
 	}

@@ -179,7 +179,7 @@ func (s *intake) countVerdict(word string) {
 // obey does what the verdict says; an error is the refusal.
 func (s *intake) obey(m *incoming, v Verdict) error {
 	s.countVerdict(v.Action.word())
-	m.checks, m.junkFor, m.perMember = v.said(), v.JunkFor, v.PerMember
+	m.checks, m.junk.Except, m.perMember = v.said(), v.JunkFor, v.PerMember
 	m.t.checks = m.checks
 	if m.checks != "" {
 		s.log.Info("message filtered", "msg", m.t.queueID, "verdict", v.withReasons(v.Action.word()))
@@ -190,17 +190,17 @@ func (s *intake) obey(m *incoming, v Verdict) error {
 	case Tempfail:
 		return reply(451, 4, 7, 1, oneLine(cmp.Or(v.Reply, "Message deferred by policy, try again later")))
 	case Junk:
-		m.junk = true
+		m.junk.Verdict = true
 	case Hold:
 		m.later, m.held = true, true
 		if m.unchecked = v.Unchecked; m.unchecked {
 			return nil // the checks will see it as it came
 		}
-		m.junk = v.Junk
+		m.junk.Verdict = v.Junk
 	case Quarantine:
 		m.later, m.held, m.quarantined = true, true, true
 	}
-	if m.junk && !s.authed { // The sender of spam is usually forged, so it gets no DSN of any kind.
+	if m.junk.Verdict && !s.authed { // The sender of spam is usually forged, so it gets no DSN of any kind.
 		for i, r := range m.t.recipients {
 			if !r.returned { // on its way back from the old server, genuine mail can look forged too
 				m.t.recipients[i].notify = notifyNever

@@ -1,7 +1,6 @@
 package smtpd
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -97,63 +96,6 @@ func (s *session) receive(t *transaction) (*placement, error) {
 func (s *session) refuseChunk(err error) {
 	s.w.mute(true)
 	s.w.say(replyLine(err))
-}
-
-// accept stores the message that body holds for every recipient, in one command.
-func (s *intake) accept(t *transaction, body io.Reader) (*placement, error) {
-	if err := s.srv.cfg.Store.Ready(); err != nil {
-		return nil, err
-	}
-	if err := s.charge(t); err != nil {
-		return nil, err
-	}
-	r := messageReaders.Get().(*bufio.Reader)
-	defer func() { r.Reset(nil); messageReaders.Put(r) }()
-	m, err := s.open(t, body, r)
-	if err != nil {
-		return nil, err
-	}
-	if t.traps > 0 && len(t.recipients) == 0 {
-		return m.discard()
-	}
-	release, err := s.rewrite(m)
-	defer release()
-	if err != nil {
-		return nil, err
-	}
-	if !t.isProbe() {
-		end, err := s.judge(m)
-		defer end()
-		if err != nil {
-			return nil, err
-		}
-	}
-	m.hold()
-	// RFC 5321 §4.4: Return-Path is the first line.
-	trace := s.trace(m)
-	m.top = trace.returnPath() + m.verdict + trace.received() + m.top
-	return s.store(m)
-}
-
-// store has the message kept, and proposes it.
-func (s *intake) store(m *incoming) (*placement, error) {
-	up, err := s.srv.cfg.Store.NewBody()
-	if err != nil {
-		return nil, err
-	}
-	defer up.Abort() // does nothing after AddMessage
-	summary := s.srv.cfg.NewSummarizer()
-	if err := s.writeForRules(m, io.MultiWriter(up, summary)); err != nil {
-		return nil, err
-	}
-	if m.content != nil {
-		defer m.content.close()
-	}
-	sum, err := summary.Finish()
-	if err != nil {
-		return nil, fmt.Errorf("summarise the message: %w", err)
-	}
-	return s.place(m, up, sum)
 }
 
 // acceptPace is what the line to another node must carry, in bytes per second: that has to store the message, too. Clients wait for ten minutes (RFC 5321 §4.5.3.2.6).

@@ -10,6 +10,7 @@ import (
 	gosmtp "github.com/emersion/go-smtp"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -26,6 +27,8 @@ type Request struct {
 	Options gosmtp.MailOptions
 	To      []Recipient // at least one
 	Content io.Reader
+	// Source, if set, replaces the source of the server's mode.
+	Source *pipeline.Source
 	// RateAccount, if set, replaces User for Config.AccountRate.
 	RateAccount store.AccountID
 	// Counted says that Server.Charge has counted the recipients.

@@ -1,9 +1,9 @@
 package smtpd
 
 import (
-	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -22,56 +22,26 @@ type sorter struct {
 // sort looks at every recipient. Each account and each address elsewhere stands there once, however many recipients lead to it; an account gets
 // the message in the mailbox that the first of its addresses names.
 func (s *intake) sort(m *incoming) *sorter {
-	_, offset := m.now.Zone()
 	o := &sorter{index: map[store.AccountID]int{}, waiting: map[store.AccountID]bool{}, remote: map[string]bool{}, full: s.findFull(m)}
 	alone := m.t.alone()
 	for _, r := range m.t.recipients {
-		if m.junk || len(m.junkFor) > 0 {
-			r.boxes = s.junkOf(m, r.boxes)
-		}
+		r.boxes = m.junk.File(r.boxes, s.srv.cfg.Junk)
 		// One reply must speak for all recipients unless this is LMTP, and none may miss the message after a 250. So the store holds to the quota
 		// where a refusal can be told. Of others the copies for full mailboxes wait, and what arrives in this moment goes over the quota by that much.
 		told := alone || s.srv.cfg.Mode == LMTP && len(r.boxes) == 1
 		o.add(r, told && !s.grace(), func(box state.Recipient) *storepb.Target {
-			return &storepb.Target{Account: uint64(box.Account), Mailbox: uint64(box.Mailbox), InternalDateUnix: m.now.Unix(), InternalDateZone: int32(offset / 60),
-				EnforceQuota: told, Ruling: s.blankRuling(m, r, m.isJunkFor(box.Account))}
+			t := pipeline.Target(box, m.now)
+			t.EnforceQuota, t.Ruling = told, s.blankRuling(m, r, m.junk.For(box.Account))
+			return t
 		})
 	}
 	for _, e := range o.queued {
-		e.Junk = e.Account != 0 && m.isJunkFor(store.AccountID(e.Account)) // rules must know
-		if m.junk && !s.authed && store.Queue(e.Queue) == store.QueueRemote && (e.Original != "" || e.ListStage != 0 && !m.isListBounce(e)) {
-			e.Held, e.Quarantined, e.Reason = true, true, store.ReasonJunkForward
-		}
+		e.Junk = e.Account != 0 && m.junk.For(store.AccountID(e.Account)) // rules must know
+	}
+	if m.junk.Verdict && !s.authed {
+		pipeline.QuarantineForwards(o.queued, m.t.from.IsNull())
 	}
 	return o
-}
-
-// isListBounce reports whether an entry is a bounce for a list's bounce processing, which no person reads.
-func (m *incoming) isListBounce(e *storepb.QueueEntry) bool {
-	_, service, _ := store.CutListService(e.Address)
-	return service == store.ListBounce && m.t.from.IsNull()
-}
-
-// isJunkFor reports whether an account gets the message in its Junk folder.
-func (m *incoming) isJunkFor(account store.AccountID) bool {
-	if junk, ok := m.junkFor[account]; ok {
-		return junk
-	}
-	return m.junk
-}
-
-// junkOf leads the mailboxes behind a recipient to their accounts' folders for unwanted mail.
-func (s *intake) junkOf(m *incoming, boxes []state.Recipient) []state.Recipient {
-	if s.srv.cfg.Junk == nil {
-		return boxes
-	}
-	boxes = slices.Clone(boxes)
-	for i, b := range boxes {
-		if !b.Remote && m.isJunkFor(b.Account) {
-			boxes[i].Mailbox = s.srv.cfg.Junk(b.Account)
-		}
-	}
-	return boxes
 }
 
 // add sorts those behind a recipient. refuse: who is full is to be refused, not to wait.
@@ -86,7 +56,7 @@ func (o *sorter) add(r recipient, refuse bool, target func(state.Recipient) *sto
 		case o.waiting[box.Account]:
 		case box.Suspended || o.full[box.Account] && !refuse:
 			o.waiting[box.Account] = true
-			o.queued = append(o.queued, r.entry(store.QueueLocal, box))
+			o.queued = append(o.queued, r.entry(box))
 		default:
 			o.addTarget(r, box, target)
 		}
@@ -99,7 +69,7 @@ func (o *sorter) addRemote(r recipient, box state.Recipient) {
 		return
 	}
 	o.remote[same] = true
-	o.queued = append(o.queued, r.entry(store.QueueRemote, box))
+	o.queued = append(o.queued, r.entry(box))
 }
 
 func (o *sorter) addTarget(r recipient, box state.Recipient, target func(state.Recipient) *storepb.Target) {
@@ -111,7 +81,7 @@ func (o *sorter) addTarget(r recipient, box state.Recipient, target func(state.R
 	t.Recipient = r.named()
 	o.targets = append(o.targets, t)
 	if r.notify&notifySuccess != 0 && !o.full[box.Account] {
-		e := r.entry(store.QueueLocal, box)
+		e := r.entry(box)
 		e.Notice = uint32(store.NoticeDelivered)
 		o.queued = append(o.queued, e)
 		t.EnforceQuota = false // or the entry could tell of a delivery that was refused
@@ -120,7 +90,7 @@ func (o *sorter) addTarget(r recipient, box state.Recipient, target func(state.R
 
 // expanded notes the one notice that the sender gets of a list: that it was expanded, not what became of each member (RFC 3461 §5.2.7.3).
 func (o *sorter) expanded(r *recipient) {
-	e := r.entry(store.QueueRemote, state.Recipient{Address: r.named()})
+	e := r.entry(state.Recipient{Address: r.named(), Remote: true})
 	for _, box := range r.boxes {
 		if box.Account != 0 {
 			e.Queue, e.Account = uint32(store.QueueLocal), uint64(box.Account)
@@ -135,33 +105,22 @@ func (o *sorter) expanded(r *recipient) {
 }
 
 // entry is the entry of one of those behind the recipient.
-func (r recipient) entry(queue store.Queue, box state.Recipient) *storepb.QueueEntry {
-	e := &storepb.QueueEntry{Queue: uint32(queue), Address: box.Address, Orcpt: r.orcpt, Notify: r.notify}
-	if queue == store.QueueLocal {
-		e.Account, e.Mailbox = uint64(box.Account), uint64(box.Mailbox)
-	}
-	if box.List {
-		e.ListStage = uint32(store.ListArrived)
-	}
-	if named := r.named(); named != box.Address {
-		e.Original = named
-	}
+func (r recipient) entry(box state.Recipient) *storepb.QueueEntry {
+	e := pipeline.Route{Via: r.named()}.Entry(box, store.Notify(r.notify))
+	e.Orcpt = r.orcpt
 	return e
 }
 
 // unjudged makes entries of the queue "in" of all recipients: their message is judged and sorted later. why is shown to who asks what they wait for.
 func (m *incoming) unjudged(why string) []*storepb.QueueEntry {
 	var list []*storepb.QueueEntry
-	seen, status := map[string]bool{}, ""
-	if m.unchecked {
-		status = store.StatusUnchecked
-	}
-	why = strings.ToValidUTF8(why[:min(len(why), maxWhyBytes)], "")
+	seen := map[string]bool{}
+	wait := pipeline.Wait{Filtered: m.passed, Unchecked: m.unchecked, Held: m.held, Quarantined: m.quarantined, Junk: m.junk.Verdict,
+		Reason: strings.ToValidUTF8(why[:min(len(why), maxWhyBytes)], "")}
 	for _, r := range m.t.recipients {
 		if named := r.named(); !seen[named] {
 			seen[named] = true
-			list = append(list, &storepb.QueueEntry{Queue: uint32(store.QueueIn), Address: named, Orcpt: r.orcpt, Notify: r.notify, Held: m.held, Quarantined: m.quarantined,
-				Junk: m.junk, Judged: m.passed, Status: status, Reason: why})
+			list = append(list, wait.Entry(named, r.orcpt, store.Notify(r.notify)))
 		}
 	}
 	return list

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -38,9 +39,7 @@ type incoming struct {
 	verdict string // the fields that they put on top
 	later   bool   // it is judged, and sorted, from the queue "in"
 	held    bool   // there, by a rule
-	junk    bool   // it goes into the folders for unwanted mail
-
-	junkFor map[store.AccountID]bool // exceptions to junk
+	junk    pipeline.Junk
 
 	copyOwner store.AccountID // whose Sent folder gets a copy, because a delegate sends; 0: nobody's
 
@@ -107,8 +106,7 @@ func firstOf(values []string) string {
 	return values[0]
 }
 
-// loops refuses a message that has been here too often: by its Received fields, or because an alias passes it on once more that did so before
-// (a Delivered-To field with the very address says that). long: the header goes on below the head.
+// loops refuses a message that has too many Received fields. long: the header goes on below the head.
 func (s *intake) loops(m *incoming, long bool) error {
 	hops := s.srv.cfg.Limits.Hops - m.head.count("received")
 	if hops < 0 {
@@ -117,15 +115,16 @@ func (s *intake) loops(m *incoming, long bool) error {
 	if long {
 		m.rest = newLongHead(m.head, m.rest, hops)
 	}
+	return nil
+}
+
+// checkAliasLoops refuses a message that an alias would forward for the second time.
+func (m *incoming) checkAliasLoops() error {
 	m.noteReturned()
-	been := map[string]bool{}
-	for _, value := range m.head.values("delivered-to") {
-		// An address beyond ASCII leaves for servers without SMTPUTF8 as an encoded word.
-		been[strings.ToLower(mime.DecodeHeader(strings.Trim(value, "<> \t")))] = true
-	}
-	if len(been) == 0 {
+	if m.head.count("delivered-to") == 0 {
 		return nil
 	}
+	been := pipeline.DeliveredTo(mime.ParseHeader(m.head.raw), false)
 	for _, r := range m.t.recipients {
 		for _, box := range r.boxes {
 			if box.Remote && box.Address != r.named() && been[strings.ToLower(r.named())] {

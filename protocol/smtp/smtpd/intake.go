@@ -119,7 +119,7 @@ func (s *intake) account() string {
 func (s *intake) charge(t *transaction) error {
 	cfg := &s.srv.cfg
 	switch {
-	case t.isProbe(), s.isCounted:
+	case s.isCounted:
 	case (s.authed || s.isLocal()) && cfg.AccountRate != nil && !cfg.AccountRate.Take(s.account(), len(t.recipients)):
 		return errRate
 	case s.stranger() && cfg.AddressRate != nil && !cfg.AddressRate.Take(s.client(), 1):

@@ -96,11 +96,3 @@ func TestJunkThatTheOldServerReturnedMayBounce(t *testing.T) {
 		t.Errorf("queued: %v", queued)
 	}
 }
-
-func TestOnlyAListsBounceAddressTakesJunkWithoutASender(t *testing.T) {
-	for address, want := range map[string]bool{"team+owner@example.test": false, "team@example.test": false, "team+bounce-token@example.test": true} {
-		if got := (&incoming{t: &transaction{}}).isListBounce(&storepb.QueueEntry{Address: address}); got != want {
-			t.Errorf("%s skips the quarantine: %t", address, got)
-		}
-	}
-}

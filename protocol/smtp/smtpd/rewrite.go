@@ -53,7 +53,7 @@ func (s *intake) rewrite(m *incoming) (end func(), err error) {
 }
 
 func (s *intake) rewriterFor(m *incoming) (Rewriter, error) {
-	if s.srv.cfg.Rewrite == nil || !s.srv.cfg.Mode.submits() || m.t.isProbe() {
+	if s.srv.cfg.Rewrite == nil || !s.srv.cfg.Mode.submits() {
 		return nil, nil
 	}
 	out := Outgoing{QueueID: m.t.queueID, Account: s.who.Account}

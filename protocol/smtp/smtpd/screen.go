@@ -1,11 +1,11 @@
 package smtpd
 
 import (
-	"bufio"
 	"context"
 	"log/slog"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -51,7 +51,10 @@ func (s *Server) Screen(ctx context.Context, r *Request) []Forecast {
 	if len(accepted) == 0 {
 		return forecasts
 	}
-	m, err := in.tryContent(t)
+	p := &passage{intake: in}
+	defer p.close()
+	err := p.run(t, r.Content, pipeline.Filter)
+	m := p.m
 	for i, to := range accepted {
 		switch {
 		case err != nil:
@@ -60,23 +63,13 @@ func (s *Server) Screen(ctx context.Context, r *Request) []Forecast {
 			forecasts[i] = WouldWait
 		case m.later:
 			forecasts[i] = WouldScanLater
-		case slices.ContainsFunc(to.boxes, func(b state.Recipient) bool { return m.isJunkFor(b.Account) }):
+		case slices.ContainsFunc(to.boxes, func(b state.Recipient) bool { return m.junk.For(b.Account) }):
 			forecasts[i] = WouldJunk
 		default:
 			forecasts[i] = WouldDeliver
 		}
 	}
 	return forecasts
-}
-
-func (s *intake) tryContent(t *transaction) (*incoming, error) {
-	m, err := s.open(t, t.direct.Content, bufio.NewReader(nil))
-	if err != nil {
-		return nil, err
-	}
-	end, err := s.judge(m)
-	end()
-	return m, err
 }
 
 // Charge counts one recipient against Config.AccountRate, or reports that the limit is reached. The

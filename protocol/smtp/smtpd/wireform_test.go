@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -235,6 +236,8 @@ func TestAliasLoopIsCut(t *testing.T) {
 		{"forward@example.test", "Delivered-To: Forward@Example.test", "554 5.4.6*"},
 		{"forward@example.test", "Delivered-To: <forward@example.test>", "554 5.4.6*"},
 		{"forward@example.test", "Delivered-To: =?utf-8?b?Zm9yd2FyZEBleGFtcGxlLnRlc3Q=?=", "554 5.4.6*"},
+		{"forward@example.test", "Delivered-To: forward@example.test\r\nReceived: from a by old.test id 4Xy; date", "250*"},
+		{"forward@example.test", "Delivered-To: forward@example.test\r\n" + trace{Hostname: "mx2", QueueID: smtp.NewQueueID(time.Now())}.received() + "X: y", "554 5.4.6*"},
 		{"forward@example.test", "Delivered-To: other@example.test", "250*"},
 		{"alice@example.test", "Delivered-To: alice@example.test", "250*"},
 	} {

@@ -10,10 +10,10 @@ import (
 // OriginalSender returns the envelope sender with which a message was sent, or "" for a bounce. It
 // proves nothing, and no mail may be addressed to it.
 //
-// Mail that was fetched from an external account has an empty envelope sender, and is the only mail
-// whose client has a port. Its original sender is in Return-Path, or else is taken from From.
+// Fetched mail has an empty envelope sender. Its original sender is in Return-Path, or else is taken
+// from From.
 func OriginalSender(envelopeFrom, client string, h mime.Header) string {
-	if _, err := netip.ParseAddrPort(client); err != nil || envelopeFrom != "" {
+	if !IsFetched(client) || envelopeFrom != "" {
 		return envelopeFrom
 	}
 	field := "Return-Path"
@@ -25,4 +25,11 @@ func OriginalSender(envelopeFrom, client string, h mime.Header) string {
 		return ""
 	}
 	return list[0].Mailbox + "@" + list[0].Host
+}
+
+// IsFetched reports whether a message was fetched from an external account. No other mail has a
+// client with a port.
+func IsFetched(client string) bool {
+	_, err := netip.ParseAddrPort(client)
+	return err == nil
 }

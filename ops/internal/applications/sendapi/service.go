@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/internal/spool"
 	"github.com/quorumail/quorumail/protocol/membudget"
@@ -189,6 +190,7 @@ func (x *request) sendOnce(ctx context.Context, m *message) (*response, error) {
 		res = &response{QueueID: receipt.QueueID, MessageID: m.id}
 		return x.memos(*res)
 	}
+	m.Source = pipeline.SendAPI
 	refusal := x.cfg.SMTP.Submit(ctx, &m.Request)
 	if refusal == nil {
 		return res, nil

@@ -10,6 +10,7 @@ import (
 	gosmtp "github.com/emersion/go-smtp"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -212,7 +213,7 @@ func (m *outgoing) submit(ctx context.Context, from smtp.Address, batch []int) *
 
 // request composes the submission to some recipients.
 func (m *outgoing) request(from smtp.Address, batch []int) (*smtpd.Request, *smtpd.Refusal) {
-	r := &smtpd.Request{User: smtpd.Identity{Account: m.Account, Address: m.account.Address}, From: from, RateAccount: m.CausedBy, Counted: m.Counted,
+	r := &smtpd.Request{Source: pipeline.Calendar, User: smtpd.Identity{Account: m.Account, Address: m.account.Address}, From: from, RateAccount: m.CausedBy, Counted: m.Counted,
 		Record: func(smtpd.Receipt) ([]*storepb.MemoChange, error) { return m.changesAfter(batch) }}
 	var options gosmtp.RcptOptions
 	if m.Automatic { // nobody reads a room's bounces

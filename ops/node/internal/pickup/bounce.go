@@ -13,12 +13,12 @@ import (
 
 	gosmtp "github.com/emersion/go-smtp"
 
+	"github.com/quorumail/quorumail/internal/pipeline"
 	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/queue/dsn"
-	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
@@ -57,9 +57,12 @@ func (d *delivery) bounce(ctx context.Context, failed []int) error {
 	// The rule that rejected the message may reject its bounce too. A notification bypasses the
 	// filters, so it carries only the header.
 	report.Ret = dsn.RetHeaders
-	letters := *d.Letters
-	letters.Store = reportStore{letters.Store, report}
-	return letters.SendWith(ctx, letter.Letter{To: lastResort}, d.markDone(failed))
+	done, err := d.markDone(failed).Memo()
+	if err != nil {
+		return err
+	}
+	return pipeline.Notification.Send(ctx, d.Letters.Store, pipeline.SystemMail{QueueID: report.ID, Now: report.Now, To: pipeline.Direct(lastResort...),
+		Memos: []*storepb.MemoChange{done}, Write: func(w io.Writer, _ []string) error { return dsn.Build(w, report) }})
 }
 
 func (d *delivery) submitBounce(ctx context.Context, report dsn.Report, to []smtp.Address, failed []int) error {
@@ -112,14 +115,4 @@ func (d *delivery) report(failed []int) dsn.Report {
 		r.Recipients = append(r.Recipients, to)
 	}
 	return r
-}
-
-// reportStore stores a report in place of a letter's text.
-type reportStore struct {
-	next   letter.Store
-	report dsn.Report
-}
-
-func (s reportStore) AddMessage(ctx context.Context, msg *storepb.AddMessage, _ func(io.Writer) error) (*storepb.Result, error) {
-	return s.next.AddMessage(ctx, msg, func(w io.Writer) error { return dsn.Build(w, s.report) })
 }
