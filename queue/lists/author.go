@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/dmarc"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/protocol/srs"
 	"github.com/quorumail/quorumail/queue"
 )
 
@@ -16,6 +17,9 @@ const forwarderMailbox = "noreply"
 
 // RewriteFrom implements queue.Mail.RewriteFrom, for posts and for all other forwarded mail.
 func (s *Service) RewriteFrom(ctx context.Context, m *queue.Message, converted func(context.Context) (io.ReadCloser, error)) (*queue.Message, error) {
+	if by, _ := smtp.ParseAddress(m.PassedBy); srs.Is(by) {
+		return m, nil // a stranger can write to their own return address, and would get any text signed
+	}
 	before, err := s.readPost(ctx, m)
 	if err != nil {
 		return nil, err
@@ -45,13 +49,12 @@ func breaksDMARC(ctx context.Context, m *queue.Message, before, after *post) (bo
 	if err != nil {
 		return false, err
 	}
-	if f.DMARC.Value != "temperror" { // otherwise the policy is unknown, and a rewritten message arrives under any
-		if f.DMARC.Policy != dmarc.Quarantine && f.DMARC.Policy != dmarc.Reject {
-			return lostAuthor, nil
-		}
-		if proof, _ := before.authenticate(ctx); !proof.From && m.List == "" {
-			return false, nil // rewriting would get a forgery past the receiver's DMARC check
-		}
+	// After a DNS error the policy is unknown, and a rewritten message arrives under any.
+	strict := f.DMARC.Value == "temperror" || f.DMARC.Policy == dmarc.Quarantine || f.DMARC.Policy == dmarc.Reject
+	if proof, _ := before.authenticate(ctx); !proof.From && m.List == "" && (strict || !isOwn) {
+		return false, nil // this site's signature would get a forgery past the receiver's checks
+	} else if !strict {
+		return lostAuthor, nil
 	}
 	f, err = after.find(ctx)
 	return err == nil && !f.DMARC.DKIM, err

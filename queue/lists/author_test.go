@@ -1,6 +1,9 @@
 package lists
 
 import (
+	"context"
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/quorumail/quorumail/queue"
@@ -15,6 +18,29 @@ func TestFromOfForwardedMailIsRewrittenOnlyForAGenuineStrictAuthor(t *testing.T)
 		m.PassedBy = binh
 		if got := must(r.RewriteFrom(t.Context(), m, m.Open)).FromRewritten; got != want {
 			t.Errorf("%+v: rewritten is %t", sent, got)
+		}
+	}
+}
+
+func TestAConversionGetsNoForgerySigned(t *testing.T) {
+	withoutAuthor := func(context.Context) (io.ReadCloser, error) {
+		return io.NopCloser(strings.NewReader("From: Somebody :;\r\n\r\n")), nil
+	}
+	for _, tt := range []struct {
+		from, client, by string
+		want             bool
+	}{
+		{"é@lax.test", genuine, binh, true},
+		{"é@lax.test", forger, binh, false},
+		{"é@example.org", forger, binh, false},
+		{far, genuine, "SRS0=hash=tt=strict.test=far@example.org", false},
+	} {
+		r := newRig(t)
+		r.queue(mail{from: tt.from, client: tt.client, to: team})
+		m := r.message(r.entries(isDue)[0])
+		m.PassedBy = tt.by
+		if got := must(r.RewriteFrom(t.Context(), m, withoutAuthor)).FromRewritten; got != tt.want {
+			t.Errorf("%+v: rewritten is %t", tt, got)
 		}
 	}
 }

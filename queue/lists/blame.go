@@ -12,8 +12,9 @@ var (
 	// Postfix, Exim, qmail and Exchange introduce it.
 	incidental = regexp.MustCompile(`[^\s<>]+@[^\s<>]+|host \S+? ?\[[^]]+\]( said:|:| smtp error)|\S+ does not like recipient|giving up on \S+|remote server at \S+ \(\S+\)`)
 	// senderFault matches block lists, and other complaints about the sending server.
-	senderFault = regexp.MustCompile(`(block|black|deny|ban)[ -]?list|\b(dnsbl|rbl|[spx]bl|rdns|ptr|spf|helo|ehlo)\b|reputation|reverse (dns|lookup|host)|` +
+	senderFault = regexp.MustCompile(`(block|black|deny|ban)[ -]?list|\b(dnsbl|surbl|uribl|psbl|[cdrspx]bl|rdns|ptr|spf|helo|ehlo)\b|reputation|reverse (dns|lookup|host)|` +
 		`spamhaus|spamcop|sorbs|uceprotect|abuseat|abusix|barracudacentral|senderscore|csi\.cloudmark|blocked (using|- see)|\b(is|are) listed\b|` +
+		`spamrats|mailspike|backscatterer|invaluement|\blisted (at|by|in|on) \S+\.\w|` +
 		`\b(sending|sender'?s?|banned|dynamic) ip|sender (address )?(rejected|refused|blocked|denied|verif)`)
 	yourServer  = regexp.MustCompile(`\b(your|client|source) (ip|(mail ?)?server|network|host)|\bip\b`)
 	refusalWord = regexp.MustCompile(`blocked|banned|denied|refused|rejected|listed|spam|not (allowed|permitted|accept|authori|welcome)|(mail|messages?|connections?) from`)
@@ -28,13 +29,13 @@ var (
 // says that the recipient is unknown.
 func blamesSender(status, reply string) bool {
 	reply = strings.ToLower(strings.Join(strings.Fields(reply), " "))
-	if strings.Contains(reply, "client host") { // before incidental takes it for the remote server
+	if strings.Contains(reply, "client host") || strings.Contains(reply, "your host") { // before incidental takes it for the remote server
 		return true
 	}
 	reply = incidental.ReplaceAllString(reply, " ")
 	isIP := func(s string) bool { _, err := netip.ParseAddr(s); return err == nil }
 	switch {
-	case senderFault.MatchString(reply):
+	case senderFault.MatchString(strings.ReplaceAll(reply, "not listed", "")):
 		return true
 	case unknownUser.MatchString(reply), strings.Contains(" "+status+" "+reply, " 5.1.1 ") && !refusalWord.MatchString(reply):
 		return false

@@ -89,10 +89,13 @@ func TestARejectionOfThisSiteIsNotTheMembersFault(t *testing.T) {
 		"5.4.1 Recipient address rejected: Access denied. [DB5.prod.protection.outlook.com 2026-01-03T10:11:12.345Z]": 1,
 		"5.1.10 RESOLVER.ADR.RecipientNotFound; Recipient not found by SMTP address lookup":                           1,
 		"5.0.0 This user doesn't have a yahoo.com account":                                                            1,
-		"5.0.0 Unrouteable address":                                           1,
-		"5.0.0 No such user at mx.strict.test [192.0.2.25]":                   1,
-		"5.1.1 Destinataire inconnu (192.0.2.25)":                             1,
-		"5.0.0 host mx.strict.test[192.0.2.25] said: 550 mailbox unavailable": 1,
+		"5.0.0 Rejected: listed at bl.example.net":                                                                    0,
+		"5.0.0 Your host mail.example.org [203.0.113.5]: go away":                                                     0,
+		"5.1.1 User not listed in names.nsf":                                                                          1,
+		"5.0.0 Unrouteable address":                                                                                   1,
+		"5.0.0 No such user at mx.strict.test [192.0.2.25]":                                                           1,
+		"5.1.1 Destinataire inconnu (192.0.2.25)":                                                                     1,
+		"5.0.0 host mx.strict.test[192.0.2.25] said: 550 mailbox unavailable":                                         1,
 	} {
 		status, text, _ := strings.Cut(reply, " ")
 		expect := func(how string) {
