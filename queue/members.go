@@ -89,15 +89,15 @@ func (m *Manager) failBlocked(writing context.Context, items []*activeEntry) err
 	}))
 }
 
-// Arrival returns the envelope sender with which a message was first accepted, and when that was. A
-// mailing list's copy has others of its own.
-func (m *Message) Arrival(v *state.View) (sender string, unixMs int64) {
-	sender, unixMs = m.EnvelopeFrom, m.ReceivedUnixMs
+// Arrival returns the event of a message's first acceptance. A mailing list's copy has an envelope
+// and a time of its own.
+func (m *Message) Arrival(v *state.View) *storepb.TraceEvent {
+	first := &storepb.TraceEvent{EnvelopeFrom: m.EnvelopeFrom, UnixMs: m.ReceivedUnixMs}
 	_ = v.TraceOf(m.QueueId, func(e *storepb.TraceEvent) bool { // without a trace, only those are known
 		if e.Origin != nil {
-			sender, unixMs = e.EnvelopeFrom, e.UnixMs
+			first = e
 		}
 		return e.Origin == nil
 	})
-	return sender, unixMs
+	return first
 }

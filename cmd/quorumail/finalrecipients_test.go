@@ -63,6 +63,15 @@ func TestPolicyRulesSeeTheFinalRecipients(t *testing.T) {
 	if got != 0 || bounces == 0 || len(far.all()) != 5 {
 		t.Errorf("the blocked account has %d copies, the sender %d bounces, and the other site %d messages", got, bounces, len(far.all()))
 	}
+
+	s.good("", "policy", "add", "--action", "allow", "--recipient", "door@example.test", "--position", "1")
+	s.postAs(s.an, "allowed", "group@example.test", "door@example.test")
+	s.postAs(s.an, "released", "group@example.test", held.Address)
+	s.good("", "queue", "release", s.waiting(admin.QueueFilter{})[0].QueueID)
+	s.drained()
+	if a, r := countOf(inbox(t, s.Nodes[0], blocked), "<allowed@"), countOf(inbox(t, s.Nodes[0], held), "<released@"); a != 1 || r != 1 {
+		t.Errorf("members who were also named: the allowed one has %d copies, and the released one %d", a, r)
+	}
 	s.good("", "verify")
 }
 

@@ -114,8 +114,9 @@ func (f *Flow) queuedMemberCheck(ctx context.Context, m *queue.Message) queue.Me
 	defer v.Close()
 	fm := &filter.Message{QueueID: m.QueueId, Helo: m.Helo, Direction: direction(ownMail(m, f.filters.trusted())),
 		Open: func() (io.ReadCloser, error) { return m.Open(ctx) }}
-	sender, _ := m.Arrival(v)
-	fm.From, _ = smtp.ParseAddress(sender) // or null
+	arrival := m.Arrival(v)
+	fm.Recipients = parseAddresses(arrival.Origin.GetRecipients()...)
+	fm.From, _ = smtp.ParseAddress(arrival.EnvelopeFrom) // or null
 	fm.Client, _ = netip.ParseAddr(m.Client)
 	return f.memberCheck(ctx, fm)
 }

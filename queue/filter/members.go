@@ -15,7 +15,8 @@ import (
 type MemberRules struct {
 	set          *RuleSet
 	m            Message
-	rest         *look // at all conditions but those on the recipient; nil until it is needed
+	settled      map[*compiled]bool // the rules that allow or hold, and match m.Recipients
+	rest         *look              // at all conditions but those on the recipient; nil until it is needed
 	authenticate func() (Authentication, error)
 }
 
@@ -24,9 +25,17 @@ func (s *RuleSet) StopsRecipients() bool { return s != nil && s.stopsRecipients 
 
 func (c *compiled) stopsRecipients() bool { return c.action >= Tempfail && c.looksAt(FieldRecipient) }
 
-// ForMembers returns the MemberRules of a message, which must have Authenticate.
+// ForMembers returns the MemberRules of a message, which must have Authenticate. An allow rule, or the
+// release of a hold, for one of its Recipients covers all members. Otherwise somebody who is reached
+// through two addresses would get the verdict of whichever is expanded first.
 func (s *RuleSet) ForMembers(ctx context.Context, m Message) *MemberRules {
-	return &MemberRules{set: s, m: m, authenticate: sync.OnceValues(func() (Authentication, error) { return m.Authenticate(ctx) })}
+	settled, named := map[*compiled]bool{}, envelopeOf(&m, s.aliases)
+	for _, c := range s.rules {
+		if (c.allows() || c.action == Hold) && c.looksAt(FieldRecipient) && c.matchesRecipients(named) {
+			settled[c] = true
+		}
+	}
+	return &MemberRules{set: s, m: m, settled: settled, authenticate: sync.OnceValues(func() (Authentication, error) { return m.Authenticate(ctx) })}
 }
 
 // Check returns the verdict on one final recipient, given by all of its addresses. It leaves out the
@@ -36,13 +45,13 @@ func (r *MemberRules) Check(ctx context.Context, named, member []smtp.Address) (
 	before := envelopeOf(&Message{Recipients: named}, r.set.aliases)
 	after := envelopeOf(&Message{Recipients: slices.Concat(named, member)}, r.set.aliases)
 	stops := func(c *compiled) bool {
-		return c.applies(r.m.Direction) && c.stopsRecipients() && c.matchesRecipients(after) && !c.matchesRecipients(before)
+		return c.applies(r.m.Direction) && c.stopsRecipients() && c.matchesRecipients(after) && !c.matchesRecipients(before) && !r.settled[c]
 	}
 	if !slices.ContainsFunc(r.set.rules, stops) {
 		return v, nil
 	}
 	for i, c := range r.set.rules {
-		if v.Final || !stops(c) && !(c.allows() && c.matchesRecipients(after)) {
+		if v.Final || !stops(c) && !(c.allows() && (r.settled[c] || c.matchesRecipients(after))) {
 			continue
 		}
 		if matches, err := r.matchesRest(ctx, i); err != nil {

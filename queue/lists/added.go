@@ -107,7 +107,7 @@ func (s *Service) limit(ctx context.Context, m *queue.Message, list string, adde
 		return nil
 	}
 	v := s.cfg.Store.View()
-	_, arrivedUnixMs := m.Arrival(v)
+	arrivedUnixMs := m.Arrival(v).UnixMs
 	v.Close()
 	byOwner := map[store.AccountID]outbound.MemberCopies{}
 	for _, e := range entries {
