@@ -223,7 +223,8 @@ func (s *guardSite) useScanner(setting string, reply func(request []byte) string
 	s.t.Cleanup(func() { _ = l.Close() })
 }
 
-func vacationRepliesAreScanned(s *guardSite) {
+// useClamd sets a clamd that gives an answer to messages with the text evil, and passes all others.
+func (s *guardSite) useClamd(answer string) {
 	s.useScanner("checks.clamd", func(request []byte) string {
 		switch {
 		case !bytes.HasSuffix(request, []byte{0}):
@@ -233,10 +234,14 @@ func vacationRepliesAreScanned(s *guardSite) {
 		case !bytes.HasSuffix(request, []byte{0, 0, 0, 0}):
 			return ""
 		case bytes.Contains(request, []byte(evil)):
-			return "stream: Own.Test FOUND\x00"
+			return answer + "\x00"
 		}
 		return "stream: OK\x00"
 	})
+}
+
+func vacationRepliesAreScanned(s *guardSite) {
+	s.useClamd("stream: Own.Test FOUND")
 	defer s.set("checks.clamd", "")
 	for name, text := range map[string]string{"infected": evil, "clean": "Away."} {
 		a, sender := s.account(name+"@example.test", nil), name+"@far.test"

@@ -98,3 +98,16 @@ func TestAScannerOutageLeavesNoGapInTheSitesArchive(t *testing.T) {
 	r.drain()
 	r.want(">archive@far.test an/INBOX")
 }
+
+type spentRate struct{}
+
+func (spentRate) Take(string, int) bool { return false }
+
+func TestRateLimitKeepsTheMessageAndSparesTheSitesArchive(t *testing.T) {
+	r := newRig(t)
+	r.sorter.Rate = spentRate{}
+	r.put(scripts.Site, scripts.Before, `redirect :copy "archive@far.test";`)
+	r.put(r.an, "own", `redirect "f@far.test";`)
+	r.deliver(post{})
+	r.want(">archive@far.test an/INBOX")
+}
