@@ -465,6 +465,7 @@ func TestBodyThatNobodyHasKeepsNoCheckpointFromBeingWhole(t *testing.T) {
 	}
 	n.holdApply(false)
 	c.wait("everything else", func() bool { return n.has(kept) && !n.machine.NeedsAllBodies() })
+	c.everywhere() // n3 has applied its report, but n1 need not have
 	if got := c.nodes[0].missing("n3"); got != 1 {
 		t.Errorf("%d bodies are noted as missing, want 1", got)
 	}
