@@ -23,6 +23,7 @@ const (
 	Queue
 )
 
+// String returns the name that ARCHITECTURE.md uses.
 func (s Stage) String() string {
 	return [...]string{"receive", "normalise", "expand", "authorise", "filter", "store", "queue"}[s]
 }

@@ -117,6 +117,9 @@ func TestChangesNameWhatTheyAffect(t *testing.T) {
 		{"prefer-ipv4", 8, nil, "2001:db8::1"},
 		{"orphaned-records", 9, answers{"domain.list": twoDomains, "restriction.list": `[{"scope":"site"},{"scope":"a.test"},{"scope":"old.test"}]`}, "restriction of old.test"},
 		{"orphaned-records", 9, answers{"upgrade.orphans": `["migration of account:7"]`}, "migration of account:7"},
+		{"final-recipients", 9, answers{"policy.list": `[{"id":"r1","field":"all","conditions":[{"field":"recipient"}]},{"id":"r2","field":"sender"}]`}, "rule r1"},
+		{"list-owner-limits", 9, answers{"mailing-list.list": `[{"address":"open@a.test","owners_add_external":true},{"address":"b@a.test"}]`}, "open@a.test"},
+		{"account-rate", 9, nil, unaffected},
 		{"scripts-0.3.0", 8, nil, ""},
 		{"scripts-0.3.0", 9, nil, unaffected},
 	} {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -56,6 +57,33 @@ func changesIn040() []change {
 		what:    "Finishing the upgrade encrypts the tier key. A recovery then needs secrets.key or the S3 secret key to read tiered mail.",
 		action:  `Keep a copy of secrets.key, and run "quorumail tier rotate-key" after the upgrade.`,
 		affects: tierLocation,
+	}, {
+		code: "final-recipients", changelog: []string{"Policy rules that block, hold or defer a recipient"},
+		what:   "Policy rules about a recipient also apply to the members behind aliases, groups and lists.",
+		action: "Check that these rules do not match members who should get such mail.",
+		affects: func(r *reader) []string {
+			return names(r.rules(), func(rule admin.Rule) string {
+				return when(rule.Field == "recipient" || slices.ContainsFunc(rule.Conditions, func(c admin.RuleCondition) bool { return c.Field == "recipient" }), "rule "+rule.ID)
+			})
+		},
+	}, {
+		code: "list-owner-limits", changelog: []string{"External members whom a list owner adds"},
+		what:   "External members whom a list owner adds from now on count against that owner's sending limits.",
+		action: "Let an administrator add large numbers of external members.",
+		affects: func(r *reader) []string {
+			return names(ask[[]admin.MailingList](r, store.FormatCompliance, "mailing-list.list", admin.Empty{}),
+				func(l admin.MailingList) string { return when(l.OwnersAddExternal, l.Address) })
+		},
+	}, {
+		code: "account-rate", changelog: []string{"also counts room bookings"},
+		what:    "smtp.rate_per_account also limits room bookings, changes to colleagues' calendars, forwards and auto-replies.",
+		action:  "Raise the limit if it leaves no room for these.",
+		affects: changed(config.SMTPRatePerAccount.Setting),
+	}, {
+		code: "stricter-input", changelog: []string{"Input that used to be misread"},
+		what:    "Rights, member files and imports that used to be misread are refused.",
+		action:  "Review scripts that share folders or import files.",
+		affects: always,
 	}}
 }
 
