@@ -94,7 +94,7 @@ permission. "quorumail share remove" ends both.`,
 // warnOfLetters speaks up about valid ACL letters that may have been meant as a word, such as "rw" or "wipe".
 func warnOfLetters(cmd *cobra.Command, rights string) {
 	letters, err := directory.NormalizeRights(rights)
-	if err == nil && len(rights) > 1 && !strings.HasPrefix(letters, "lr") && !slices.Contains([]string{"read", "write", "all"}, letters) {
+	if err == nil && len(rights) > 1 && !strings.Contains(rights, "lr") && !slices.Contains([]string{"read", "write", "all"}, letters) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %q is read as IMAP ACL letters, one right each; the named rights are read, write and all\n", rights)
 	}
 }

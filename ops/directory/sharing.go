@@ -3,11 +3,11 @@ package directory
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/delegation"
@@ -34,17 +34,21 @@ func parseRights(s string) (store.Rights, error) {
 	if r, ok := store.ParseRights(s); ok && r != 0 && meansLetters(s) {
 		return r, nil
 	}
-	return 0, store.Errorf(store.ErrInvalid, `%q is not valid as rights: use "read", "write", "all", or letters from "lrswipkxtea" in that order`, s)
+	return 0, store.Errorf(store.ErrInvalid, `%q is not valid as rights: use "read", "write", "all", or letters from "lrswipkxtea"`, s)
 }
 
-var orderedLetters = regexp.MustCompile(`^(l?r?s?w?i?p?k?x?t?e?a?|s?w?i?p?c?d?a?|et)$`) // RFC 4314 or RFC 2086
+// wordOfLetters matches words that consist of ACL letters and could be meant as a permission or a
+// role, and common misspellings of "read" and "write". It matches no letters in the standard order.
+var wordOfLetters = lazy.Regexp(`^(?:read|write?|wirte|wrtie|wriet|wrte|raed|reda|erad|red|` +
+	`edit|del|list|alter|alert|clear|creat|exec|extra|lead|set|take|ask|skip|star|track|trial|spec|special|direct|` +
+	`steward|clerk|sale|desk|detail|least|wide|wild|place|relax|script|pick|talk|wait|exit|exist)(?:s|e?d|ers?)?$`)
 
-// meansLetters tells ACL letters from words that consist of them, such as "edit", "list" or "reader".
-// Letters are in the order of RFC 4314, or cannot be a word. Other servers list them in other orders.
+// meansLetters tells ACL letters, which may be in any order, from words such as "edit" or "delete".
+// Most words repeat a letter. So do two strings of rights that a script has joined, but they have
+// "lr" or no vowel.
 func meansLetters(s string) bool {
-	distinct := len(slices.Compact(slices.Sorted(strings.SplitSeq(s, ""))))
-	return orderedLetters.MatchString(s) || distinct >= 9 || !strings.ContainsAny(s, "aeid") ||
-		strings.Contains(s, "lr") || strings.HasPrefix(s, "rl")
+	repeats := len(slices.Compact(slices.Sorted(strings.SplitSeq(s, "")))) < len(s)
+	return strings.Contains(s, "lr") || !strings.ContainsAny(s, "aei") || !repeats && !wordOfLetters().MatchString(s)
 }
 
 // sharedBoxes finds the mailboxes that an administrator names: "an@example.org/Projects", or the address alone for all of an account that is nobody's.

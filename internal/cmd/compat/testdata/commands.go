@@ -69,9 +69,6 @@ func (f probeFacts) lookUp(root *cobra.Command, key string) {
 		if kind == "command" {
 			f[key] = ""
 		} else if flag := cmd.Flag(flagName); flag != nil {
-			if flag.Value.Type() == "stringSlice" && flag.DefValue == "" {
-				flag.DefValue = "[]" // two spellings of the empty list
-			}
 			f[key] = fmt.Sprintf("%s, default %s", flag.Value.Type(), flag.DefValue)
 			if flag.Shorthand != "" {
 				f["shorthand "+path+" -"+flag.Shorthand+" for --"+flagName] = ""
@@ -79,9 +76,6 @@ func (f probeFacts) lookUp(root *cobra.Command, key string) {
 		}
 	case "setting":
 		if s, err := config.FindSetting(name); err == nil {
-			if flag.Value.Type() == "stringSlice" && flag.DefValue == "" {
-				flag.DefValue = "[]" // two spellings of the empty list
-			}
 			f[key] = fmt.Sprintf("%s, default %s", s.Type, s.Default)
 		}
 	case "value":
