@@ -29,7 +29,7 @@ func addressArgs(args []string) (all []string) {
 func takeAddresses(flags *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		f := flags.Lookup(name)
-		f.Value, f.DefValue = addressesValue{f.Value}, "" // or else the help says "(default [])"
+		f.Value = addressesValue{f.Value}
 	}
 }
 

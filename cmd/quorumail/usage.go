@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -40,6 +41,9 @@ func exitCode(err error) int {
 	return exitFailed
 }
 
+// emptyListDefault matches what pflag omits only for its own list types.
+var emptyListDefault = regexp.MustCompile(`\s+\(default\s+\[\]\)`)
+
 // wrapFlagHelp makes --help wrap the descriptions of flags at 100 columns. A usage template could do
 // that too, but text/template would keep the linker from removing unused methods.
 func wrapFlagHelp(root *cobra.Command) {
@@ -54,7 +58,7 @@ func wrapFlagHelp(root *cobra.Command) {
 		for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
 			text = strings.Replace(text, strings.TrimSpace(flags.FlagUsages()), strings.TrimSpace(flags.FlagUsagesWrapped(100)), 1)
 		}
-		cmd.Print(text)
+		cmd.Print(emptyListDefault.ReplaceAllString(text, ""))
 		return err
 	})
 }
