@@ -43,7 +43,9 @@ func (f *File) readCSV(text string) error {
 		properties, warnings := rowProperties(row, columns, dates)
 		before := len(f.Cards)
 		err := f.add(properties)
-		if len(f.Cards) == before && len(properties) > 0 {
+		if len(f.Cards) > before {
+			f.Cards[before].UID = rowUID(row, columns)
+		} else if len(properties) > 0 {
 			warnings = []Warning{{Code: "skippedRow", Text: strings.Trim(strings.Join(row, ","), ",")}}
 		}
 		for _, w := range warnings {
@@ -159,7 +161,7 @@ type cells struct {
 }
 
 // rowProperties converts a row. Cells that have no property of their own, or are not understood, are
-// kept in the note.
+// kept in the note. If dates is nil, addresses and birthdays are taken literally, for rowUID.
 func rowProperties(row []string, columns []column, dates *input.PastDates) (properties []property, warnings []Warning) {
 	var groups []*cells
 	var note []string
@@ -220,11 +222,19 @@ func (g *cells) properties(dates *input.PastDates) (list []property, w *Warning)
 	case "CATEGORIES":
 		values[0] = joinFields(",", groupSeparator.Split(g.fields[0], maxFields)...)
 	case "EMAIL":
-		values, w = g.emails()
+		if dates == nil {
+			values = g.literalEmails()
+		} else {
+			values, w = g.emails()
+		}
 	case "TEL", "URL":
 		values = phoneSeparator.Split(g.fields[0], maxFields)
 	case "BDAY":
-		values, w = g.birthday(dates)
+		if dates == nil {
+			values[0] = g.literalBirthday()
+		} else {
+			values, w = g.birthday(dates)
+		}
 	}
 	for _, value := range values {
 		list = append(list, property{name: g.name, params: params, value: value})

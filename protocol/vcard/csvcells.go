@@ -7,12 +7,14 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
-// Warning names a part of a CSV file that was not understood.
+// Warning names a part of a file that was not understood.
 type Warning struct {
 	// Code is "badDate", "ambiguousDate" or "badAddress" for a cell that is kept in the contact's note,
+	// "badCardDate" for a birthday in a vCard, which is kept as it is,
 	// "skippedRow" for a row that is no contact, or "moreWarnings" if the rest are not listed.
 	Code string `json:"code"`
 	Line int    `json:"line"` // from 1
@@ -50,6 +52,9 @@ func (g *cells) birthday(dates *input.PastDates) ([]string, *Warning) {
 	}
 }
 
+// emailSeparator matches Google's separator, and what people write between two addresses.
+var emailSeparator = lazy.Regexp(`(?i):::|(@\S+) +(?:or|and|hoặc|và|[&|]) `)
+
 // emails returns the values of EMAIL, and a warning if the cell has anything else.
 func (g *cells) emails() (values []string, w *Warning) {
 	text := g.fields[0]
@@ -61,7 +66,7 @@ func (g *cells) emails() (values []string, w *Warning) {
 	}
 	if len(text) <= maxLineBytes {
 		var err error
-		if values, err = input.Addresses(strings.ReplaceAll(text, ":::", ",")); err == nil && len(values) <= maxFields {
+		if values, err = input.Addresses(emailSeparator().ReplaceAllString(text, "$1,")); err == nil && len(values) <= maxFields {
 			return values, nil
 		}
 	}

@@ -142,7 +142,7 @@ func Split(raw []byte) (cards [][]byte, err error) {
 	return cards, err
 }
 
-// SplitWithWarnings is Split, and also returns what was not understood in a CSV file.
+// SplitWithWarnings is Split, and also returns what was not understood.
 func SplitWithWarnings(raw []byte) (cards [][]byte, warnings []Warning, err error) {
 	isVCard := func() bool { return beginsVCard.Match(raw[:min(len(raw), 4096)]) }
 	if !isVCard() {
@@ -153,10 +153,11 @@ func SplitWithWarnings(raw []byte) (cards [][]byte, warnings []Warning, err erro
 	if !isVCard() {
 		return splitCSV(raw)
 	}
+	warnings = birthdayWarnings(raw)
 	for {
 		begin := beginsVCard.FindIndex(raw)
 		if begin == nil {
-			return cards, nil, nil
+			return cards, warnings, nil
 		}
 		if len(cards) == MaxCards {
 			return nil, nil, &Problem{Code: "tooLarge"}

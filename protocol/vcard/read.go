@@ -77,7 +77,7 @@ func Read(raw []byte) (*File, error) {
 	}
 	f := &File{maxTextBytes: 3*len(raw) + maxRepeatedBytes}
 	if isVCard() {
-		err = readVCards(raw, f.add)
+		f.Warnings, err = birthdayWarnings(raw), readVCards(raw, f.add)
 	} else {
 		err = f.readCSV(string(raw))
 	}
@@ -119,12 +119,16 @@ func (f *File) add(properties []property) error {
 		return nil
 	}
 	if c.UID == "" {
-		content, _ := json.Marshal(c) // it has only strings and numbers
-		c.UID = uuid.NewHash(sha256.New(), uuid.Nil, content, 8).URN()
+		c.UID = contentUID(c)
 	}
 	f.limitPhotos(c)
 	f.Cards = append(f.Cards, c)
 	return nil
+}
+
+func contentUID(c *Card) string {
+	content, _ := json.Marshal(c) // it has only strings and numbers
+	return uuid.NewHash(sha256.New(), uuid.Nil, content, 8).URN()
 }
 
 // weight returns how many properties p counts as. Each department or category takes as much memory

@@ -60,6 +60,8 @@ func explainWarning(w vcard.Warning) string {
 	switch w.Code {
 	case "badDate":
 		return fmt.Sprintf("the birthday %q is not a valid date, and is kept in the note", w.Text)
+	case "badCardDate":
+		return fmt.Sprintf("the birthday %q is not a valid vCard date such as 1990-11-25; it is kept, but may not be shown", w.Text)
 	case "ambiguousDate":
 		return fmt.Sprintf("the birthday %q does not show which number is the month, and is kept in the note", w.Text)
 	case "badAddress":

@@ -13,6 +13,7 @@ export const files = words('contacts.files', {
   unexportedPhotos: ['{1} photo did not fit into the file.', '{1} photos did not fit into the file.'],
   failures: ['{1} contact could not be added:', '{1} contacts could not be added:'],
   badDate: 'Line {1}: The birthday “{2}” is not a valid date. It is kept in the note.',
+  badCardDate: 'Line {1}: The birthday “{2}” is not a valid vCard date. It is kept, but may not be shown.',
   ambiguousDate: 'Line {1}: The birthday “{2}” does not show which number is the month. It is kept in the note.',
   badAddress: 'Line {1}: “{2}” is not an email address. It is kept in the note.',
   skippedRow: 'Line {1}: “{2}” has no name, email address or phone number. It was not imported.',

@@ -13,7 +13,7 @@ interface Contact {
 }
 
 interface Warning {
-  code: 'badDate' | 'ambiguousDate' | 'badAddress' | 'skippedRow' | 'moreWarnings';
+  code: 'badDate' | 'badCardDate' | 'ambiguousDate' | 'badAddress' | 'skippedRow' | 'moreWarnings';
   line: number;
   text: string;
 }
