@@ -28,7 +28,7 @@ leave the group stay under the hold.`,
   quorumail legal-hold list --covering an@example.org
   quorumail legal-hold release case-17`}
 	add := &cobra.Command{Use: "add NAME TARGET...", Short: "Place a legal hold", Args: cobra.MinimumNArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
-		r.Name, r.Add = args[0], args[1:]
+		r.Name, r.Add = args[0], addressArgs(args[1:])
 		return change(cmd, "legal-hold.add", r, "%s: placed", r.Name)
 	}}
 	set := withYes(&cobra.Command{Use: "set NAME", Short: "Extend or narrow a legal hold, or change its reason", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {

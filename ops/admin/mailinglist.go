@@ -53,5 +53,7 @@ type MailingListMembersRequest struct {
 
 // AddressText is the request of "address.parse", which returns the addresses in it.
 type AddressText struct {
-Text string `json:"text"` // addresses with or without names, or CSV
+	Text string `json:"text"` // addresses with or without names, or CSV
+	// KeepWords only splits the text and removes display names. Domains and words such as "anyone" stay.
+	KeepWords bool `json:"keep_words,omitempty"`
 }

@@ -38,6 +38,9 @@ func (n *node) registerResources(s *admin.Server) {
 	}
 	s.Describe(admin.Method{Name: "address.parse", Summary: "Read the addresses in typed or pasted text", Effect: admin.Reads, Who: admin.DomainAdmins})
 	admin.Handle(s, "address.parse", func(_ context.Context, r admin.AddressText) ([]string, error) {
+		if r.KeepWords {
+			return listfile.SplitAddressField(r.Text)
+		}
 		return listfile.ReadAddressField(r.Text)
 	})
 	s.Describe(admin.Method{Name: "resource.list", Summary: "Describe the tables and forms of the admin UI", Effect: admin.Reads, Who: admin.DomainAdmins})

@@ -59,10 +59,31 @@ func ReadAddresses(raw []byte) ([]string, error) {
 
 // ReadAddressField is ReadAddresses for the text of a form field, which has a lower size limit.
 func ReadAddressField(text string) ([]string, error) {
-	if len(text) > 1<<20 || strings.Count(text, "\n") > MaxLines {
-		return nil, i18n.Errorf(store.ErrInvalid, "input.text-too-long", "the text is too long: split it")
+	if err := checkFieldSize(text); err != nil {
+		return nil, err
 	}
 	return addressesInText(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text))
+}
+
+// SplitAddressField is input.SplitAddresses for a form field that also takes domains or other words.
+// Lines that begin with "#" are comments, as in the other fields.
+func SplitAddressField(text string) (items []string, err error) {
+	if err := checkFieldSize(text); err != nil {
+		return nil, err
+	}
+	for line := range strings.Lines(text) {
+		if !strings.HasPrefix(input.Trim(line), "#") {
+			items = append(items, input.SplitAddresses(line)...)
+		}
+	}
+	return items, nil
+}
+
+func checkFieldSize(text string) error {
+	if len(text) > 1<<20 || strings.Count(text, "\n") > MaxLines {
+		return i18n.Errorf(store.ErrInvalid, "input.text-too-long", "the text is too long: split it")
+	}
+	return nil
 }
 
 func addressesInText(text string) ([]string, error) {

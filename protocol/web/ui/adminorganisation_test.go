@@ -16,11 +16,13 @@ func TestAdminControlsForOrganisations(t *testing.T) {
 		p.run("archive", "auditor", "set", p.address, "--domain", domain)
 		p.openAdmin("accounts")
 		p.step("add-list", func() { addMailingList(p, list, address) })
+		p.step("send-as", func() { allowSendingAs(p, address, list, domain) })
 		p.step("search", func() { searchAsAuditor(p, subject) })
 		p.step("recall-and-undo", func() { recallAndUndo(p, user, subject) })
 		p.step("hold", func() { placeAndReleaseHold(p, domain, address) })
 		p.step("erasure", func() { previewErasure(p, address) })
 		p.step("rollback", func() { previewRollback(p, address) })
+		p.step("list-owner", func() { addMembersAsOwner(p, list, domain) })
 	})
 }
 
@@ -43,6 +45,27 @@ func addMailingList(p *page, list, member string) {
 	p.see("dialog td", member)
 	p.inspect("members")
 	p.closeDialogs()
+}
+
+func allowSendingAs(p *page, address, other, domain string) {
+	p.goTo("accounts/" + address)
+	p.press("Edit", "Sửa")
+	p.fill(p.say("Send-as addresses", "Địa chỉ được phép gửi thay"), "The Team <"+other+">, @"+domain)
+	p.submit()
+	p.prints(other, "account", "show", address)
+}
+
+func addMembersAsOwner(p *page, list, domain string) {
+	member := "binh@" + domain
+	p.run("account", "add", member, "--password-stdin")
+	p.open("settings/lists")
+	p.fill(p.say("Add members", "Thêm thành viên"), "binh at home")
+	p.click("main button[type=submit]", "")
+	p.see("[role=alert]", "binh at home")
+	p.fill(p.say("Add members", "Thêm thành viên"), "Trần, Bình <"+member+">")
+	p.click("main button[type=submit]", "")
+	p.see("main li", member)
+	p.prints(member, "mailing-list", "members", list)
 }
 
 func searchAsAuditor(p *page, subject string) {
@@ -80,7 +103,7 @@ func placeAndReleaseHold(p *page, name, address string) {
 	p.goTo("legal-holds")
 	p.press("Place hold", "Đặt lệnh lưu giữ")
 	p.fill(p.say("Name", "Tên"), name)
-	p.fill(p.say("Accounts, groups and domains", "Tài khoản, nhóm và tên miền"), address)
+	p.fill(p.say("Accounts, groups and domains", "Tài khoản, nhóm và tên miền"), `"Le, An" <`+address+">; "+name)
 	p.inspect("form")
 	p.submit()
 	p.see(".screen td", address)

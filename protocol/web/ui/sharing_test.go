@@ -209,7 +209,7 @@ func TestAdminSharedMailboxes(t *testing.T) {
 		p.submit()
 
 		p.press("Add member", "Thêm thành viên")
-		p.fill(p.say("Account or group", "Tài khoản hoặc nhóm"), team)
+		p.fill(p.say("Account or group", "Tài khoản hoặc nhóm"), "The Team <"+team+">")
 		p.choose(p.say("Sending", "Quyền gửi"), "as")
 		p.inspect("admin-shared-member")
 		p.submit()

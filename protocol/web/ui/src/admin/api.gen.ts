@@ -493,6 +493,7 @@ export type AddressRequest = {
 };
 
 export type AddressTextInput = {
+  keep_words?: boolean;
   text?: string;
 };
 

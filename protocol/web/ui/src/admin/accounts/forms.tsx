@@ -6,7 +6,7 @@ import { common } from '../../core/words';
 import type { Account } from '../api.gen';
 import { AddressFields, chosenAddress, domainChoices } from '../domains/address';
 import {
-  askForm, change, changed, changeQuietly, confirm, confirmByName, listOf, may, me, refresh, showOnce, terms, TextArea, TextField, toast, verbatim, type PartBinder, type MenuItem,
+  addressLines, askForm, change, changed, changeQuietly, confirm, confirmByName, entriesOf, may, me, refresh, showOnce, terms, TextArea, TextField, toast, verbatim, type PartBinder, type MenuItem,
 } from '../kit';
 import { mustChange, mustChangeAction, MustChangeField } from './mustChange';
 import { removalNote } from '../legalhold/covering';
@@ -68,9 +68,9 @@ export async function addAccount(domain?: string) {
 
 function editAccount(account: Account) {
   const initial = {
-    name: account.name, quota: quotaText(account.quota_bytes, gigabyte), messages: quotaText(account.quota_messages, 1), sendAs: account.may_send_as?.join('\n') ?? '',
+    name: account.name, quota: quotaText(account.quota_bytes, gigabyte), messages: quotaText(account.quota_messages, 1), sendAs: addressLines(account.may_send_as ?? []),
   };
-  const request = (v: typeof initial) => ({ new_name: v.name, quota_bytes: quotaOf(v.quota, gigabyte), quota_messages: quotaOf(v.messages, 1), may_send_as: listOf(v.sendAs) });
+  const request = async (v: typeof initial) => ({ new_name: v.name, quota_bytes: quotaOf(v.quota, gigabyte), quota_messages: quotaOf(v.messages, 1), may_send_as: await entriesOf(v.sendAs) });
   return askForm({
     title: account.address,
     initial,
@@ -82,7 +82,7 @@ function editAccount(account: Account) {
         <TextArea label={t.sendAs} hint={t.sendAsHint} rows={2} {...verbatim} {...field('sendAs')} />
       </>
     ),
-    submit: values => change('account.set', { address: account.address, ...changed(request(initial), request(values)) }),
+    submit: async values => change('account.set', { address: account.address, ...changed(await request(initial), await request(values)) }),
   });
 }
 

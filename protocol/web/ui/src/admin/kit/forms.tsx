@@ -83,6 +83,9 @@ export const listOf = (text: string) => text.split(/[\s,;]+/).filter(Boolean);
 /** Has the node read typed or pasted addresses. It refuses what it does not understand. */
 export const addressesOf = async (text: string) => (text.trim() ? read('address.parse', { text }) : []);
 
+/** `addressesOf` for a field that also takes domains or "anyone". The method that gets the entries checks them. */
+export const entriesOf = async (text: string) => (text.trim() ? read('address.parse', { text, keep_words: true }) : []);
+
 /** Writes addresses for `addressesOf`. Brackets keep an unusual one from being read as a comment. */
 export const addressLines = (addresses: string[]) => addresses.map(one => (/^[#/']|\|/.test(one) ? `<${one}>` : one)).join('\n');
 

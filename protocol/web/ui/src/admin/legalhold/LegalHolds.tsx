@@ -4,10 +4,11 @@ import type { LegalHold } from '../api.gen';
 import {
   AddButton,
   type AdminScreen,
+  addressLines,
   askForm,
   change,
   confirm,
-  listOf,
+  entriesOf,
   Noted,
   offer,
   type PartBinder,
@@ -60,17 +61,17 @@ const add = () =>
         <HoldFields field={field} />
       </>
     ),
-    submit: ({ name, reason, targets }) =>
-      change('legal-hold.add', { name: name.trim(), reason, add: listOf(targets) }),
+    submit: async ({ name, reason, targets }) =>
+      change('legal-hold.add', { name: name.trim(), reason, add: await entriesOf(targets) }),
   });
 
 const edit = (hold: LegalHold) =>
   askForm({
     title: hold.name,
-    initial: { reason: hold.reason ?? '', targets: targetsOf(hold).join('\n') },
+    initial: { reason: hold.reason ?? '', targets: addressLines(targetsOf(hold)) },
     fields: field => <HoldFields field={field} />,
     async submit({ reason, targets }) {
-      const [before, after] = [new Set(targetsOf(hold)), new Set(listOf(targets))];
+      const [before, after] = [new Set(targetsOf(hold)), new Set(await entriesOf(targets))];
       const remove = [...before].filter(target => !after.has(target));
       const question = {
         title: t.narrowIt(remove.join(', ')),

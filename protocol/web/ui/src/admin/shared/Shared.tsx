@@ -10,7 +10,7 @@ import {
   Badge,
   change,
   confirmRemoval,
-  listOf,
+  entriesOf,
   Select,
   Show,
   Table,
@@ -101,7 +101,8 @@ function editMember(mailbox: string, member?: Member) {
       </>
     ),
     async submit({ who, rights, send }) {
-      for (const one of listOf(who)) await change('share.member', { mailbox, who: one, rights, send });
+      const members = member ? [who] : await entriesOf(who);
+      for (const one of members) await change('share.member', { mailbox, who: one, rights, send });
     },
   });
 }

@@ -2,6 +2,7 @@
 import { common } from '../../core/words';
 import type { OIDCProvider } from '../api.gen';
 import {
+  addressesOf,
   askForm,
   type Binder,
   Checkbox,
@@ -41,7 +42,7 @@ const valuesOf = (p?: OIDCProvider) => ({
 
 type Values = ReturnType<typeof valuesOf>;
 
-const requestOf = (values: Values) => ({
+const requestOf = async (values: Values) => ({
   ...values,
   issuer: values.issuer.trim(),
   client_id: values.client_id.trim(),
@@ -49,7 +50,7 @@ const requestOf = (values: Values) => ({
   domains: listOf(values.domains),
   scopes: listOf(values.scopes),
   session_hours: Number(values.session_hours),
-  emergency_accounts: listOf(values.emergency_accounts),
+  emergency_accounts: await addressesOf(values.emergency_accounts),
   audiences: listOf(values.audiences),
 });
 
@@ -96,7 +97,7 @@ export const addProvider = () =>
     action: common.add,
     initial: valuesOf(),
     fields: (field, values) => <Fields field={field} values={values} isNew />,
-    submit: values => change('oidc.add', requestOf(values)),
+    submit: async values => change('oidc.add', await requestOf(values)),
   });
 
 export const editProvider = (provider: OIDCProvider) =>
@@ -104,6 +105,9 @@ export const editProvider = (provider: OIDCProvider) =>
     title: provider.name,
     initial: valuesOf(provider),
     fields: (field, values) => <Fields field={field} values={values} isNew={false} />,
-    submit: values =>
-      change('oidc.set', { ...changed(requestOf(valuesOf(provider)), requestOf(values)), name: provider.name }),
+    submit: async values =>
+      change('oidc.set', {
+        ...changed(await requestOf(valuesOf(provider)), await requestOf(values)),
+        name: provider.name,
+      }),
   });
