@@ -27,7 +27,7 @@ var rightWords = []struct {
 
 func parseRights(s string) (store.Rights, error) {
 	for _, w := range rightWords {
-		if strings.EqualFold(s, w.word) {
+		if s == w.word {
 			return w.rights, nil
 		}
 	}

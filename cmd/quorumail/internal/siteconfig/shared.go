@@ -38,7 +38,7 @@ func normalizeMember(member string) (string, error) {
 	}
 	// A mistyped word may consist of valid letters, and nobody reads a warning here. Letters in
 	// another order than the standard one count only if they include the basic rights l and r.
-	if !strings.EqualFold(rights, words[0]) && !(strings.Contains(words[0], "l") && strings.Contains(words[0], "r")) {
+	if rights != words[0] && !(strings.Contains(words[0], "l") && strings.Contains(words[0], "r")) {
 		return "", fmt.Errorf(`%q is not valid: use read, write, all, or RFC 4314 letters in the order "lrswipkxtea"`, words[0])
 	}
 	words[0] = rights
