@@ -182,7 +182,7 @@ func TestQueueActions(t *testing.T) {
 	if e := c.Entry(1, 2); !e.Held || e.Reason != "is it spam?" || c.Entry(1, 1).Held {
 		t.Errorf("held: %v", e)
 	}
-	if out := c.good("", "queue", "retry", "q1"); out != "1 entry scheduled for immediate retry\nskipped: 1 that are held (see \"quorumail queue release\") or being delivered\n" {
+	if out := c.good("", "queue", "retry", "q1"); out != "1 entry scheduled for immediate retry\nskipped: 1 that are held (see \"quorumail queue release\"), being delivered, or unsubmitted calendar messages\n" {
 		t.Errorf("retry: %q", out)
 	}
 	if e := c.Entry(1, 1); e.DueUnixMs != c.Now.UnixMilli() {

@@ -14,8 +14,8 @@ import (
 type queueActWords struct{ done, skipped, example string }
 
 var queueActs = map[string]queueActWords{
-	"retry":   {"scheduled for immediate retry", "are held (see \"quorumail queue release\") or being delivered", "  quorumail queue retry 4mz8qk2c1x\n  quorumail queue retry --domain example.org"},
-	"hold":    {"held", "are already held", "  quorumail queue hold --sender '*@example.org' --yes --note \"is it spam?\""},
+	"retry":   {"scheduled for immediate retry", "are held (see \"quorumail queue release\"), being delivered, or unsubmitted calendar messages", "  quorumail queue retry 4mz8qk2c1x\n  quorumail queue retry --domain example.org"},
+	"hold":    {"held", "are already held, or are unsubmitted calendar messages, which can only be deleted or bounced", "  quorumail queue hold --sender '*@example.org' --yes --note \"is it spam?\""},
 	"release": {"released", "are not held, or are in quarantine (see \"quorumail quarantine release\")", "  quorumail queue release 4mz8qk2c1x"},
 	"bounce": {"bounced; the senders will be notified", "are only waiting for their DSN to be sent, or are in quarantine",
 		"  quorumail queue bounce 4mz8qk2c1x --recipient an@example.org --reason \"address no longer in use\""},

@@ -189,7 +189,9 @@ func messageFacts(m admin.QueueMessage, now time.Time) (rows [][]string) {
 		fact("next", nextAt(e, now))
 		fact("attempts", strconv.Itoa(int(e.Attempts)))
 		fact("reason", lastAt(e))
-		fact("owner", e.Owner+" ("+e.OwnerID+")")
+		if e.OwnerID != "" {
+			fact("owner", e.Owner+" ("+e.OwnerID+")")
+		}
 		if e.Warned {
 			fact("delay", "the sender was notified")
 		}

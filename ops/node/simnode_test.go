@@ -190,6 +190,9 @@ func (p *simProcess) open(j *join.Joiner) error {
 		return err
 	}
 	p.openCalendars()
+	if err := p.openCalendarMail(); err != nil {
+		return err
+	}
 	p.ready.SetStage(ready.Serving)
 	p.runPart("replica", p.replica.Run)
 	p.runPart("membership", p.manager.Run)

@@ -134,7 +134,7 @@ func (tx *Tx) reply(who *Party, o *calendar.Object, items []*calendar.Component,
 	isRoom, verdict, applied := who.Resource != nil, Passed, false
 	isDirect := tx.isLocal(to, who) && (isRoom || !tx.isSuspended(to) && !tx.isOnOldServer(to))
 	if isDirect && sendsMail {
-		if verdict = tx.screen(m, d.message, to.Address)[0]; verdict == Passed && !tx.charge() {
+		if verdict = tx.screen(m, d.message, screenTime, to.Address)[0]; verdict == Passed && !tx.charge() {
 			verdict = Withheld
 		}
 		d.notifies, m.Counted, m.Local = verdict == Passed, verdict == Passed, verdict != Passed

@@ -30,6 +30,7 @@
 //
 // Nothing is written for a local person unless the Guard passes the message as mail and counts it
 // (guard.go). Otherwise only the mail is sent, and it changes the calendar if it is delivered (late.go).
+// A booking is not split by an outage: if the Guard has no answer, the change fails temporarily.
 // What others store in an account has a bounded share of its quota (unsolicited.go).
 //
 // An organizer's copy shows a local room as accepted only for times that the room holds. So the server

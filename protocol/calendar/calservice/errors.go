@@ -46,6 +46,10 @@ func errOverQuota(address string) error {
 	return i18n.Errorf(store.ErrOverQuota, "calendar.over-quota", "the account %s is over its quota", address)
 }
 
+func errUnchecked() error {
+	return i18n.Errorf(store.ErrUnavailable, "calendar.unchecked", "the mail filters cannot check the meeting now; try again later")
+}
+
 func errBadName(name string) error {
 	return i18n.Errorf(store.ErrInvalid, "calendar.bad-name", "%.80q is not a valid name for a calendar or an event", name)
 }

@@ -28,7 +28,8 @@ type Verdict int
 
 // The verdicts. Only Passed lets content into the recipient's account.
 const (
-	Withheld  Verdict = iota // the mail would be held or deferred
+	Undecided Verdict = iota // the node could not run the checks, as during a failover
+	Withheld                 // the mail would be held or deferred
 	Unscanned                // nothing objects to it, but a scanner has not answered
 	Junk
 	Refused
@@ -40,14 +41,15 @@ func (v Verdict) status() string {
 	switch v {
 	case Refused:
 		return statusRejected
-	case Withheld, Unscanned:
+	case Undecided, Withheld, Unscanned:
 		return statusPending
 	}
 	return statusSent
 }
 
 // A client waits for the Guard for at most screenTime per message, and maxScreenTime per transaction.
-const screenTime, maxScreenTime = 4 * time.Second, 20 * time.Second
+// longScreenTime applies to a message that cannot be left to mail.
+const screenTime, longScreenTime, maxScreenTime = 4 * time.Second, 15 * time.Second, 20 * time.Second
 
 // screening is what the attempts of one Update share, so that a retry neither scans nor counts again.
 type screening struct {
@@ -65,7 +67,7 @@ func (s *Service) newScreening(ctx context.Context) *screening {
 }
 
 // screen returns the verdicts on a message. The user submits it, unless it names another account.
-func (tx *Tx) screen(m calstore.Message, text *calendar.Object, to ...string) []Verdict {
+func (tx *Tx) screen(m calstore.Message, text *calendar.Object, limit time.Duration, to ...string) []Verdict {
 	if tx.cfg.Guard == nil {
 		return slices.Repeat([]Verdict{Passed}, len(to))
 	} else if tx.screenedFor >= maxScreenTime {
@@ -76,7 +78,7 @@ func (tx *Tx) screen(m calstore.Message, text *calendar.Object, to ...string) []
 	key := sha256.Sum256(fmt.Append(timeless, m.Account, m.From, to))
 	if tx.screening.verdicts[key] == nil {
 		begun := time.Now()
-		tx.screening.verdicts[key] = tx.screening.ask(m, screenTime)
+		tx.screening.verdicts[key] = tx.screening.ask(m, limit)
 		tx.screenedFor += time.Since(begun)
 	}
 	return tx.screening.verdicts[key]
@@ -103,5 +105,5 @@ func (tx *Tx) charge() bool {
 func (tx *Tx) mayCopy(view *calendar.Object, to *Party) bool {
 	from := tx.Organizer(view)
 	m := calstore.Message{Account: idOf(from.Account), From: from.Address, Purpose: calstore.Update}
-	return tx.screen(m, tx.asMessage(view, "REQUEST"), to.Address)[0] == Passed
+	return tx.screen(m, tx.asMessage(view, "REQUEST"), screenTime, to.Address)[0] == Passed
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/store"
@@ -13,10 +14,11 @@ import (
 // organizing is one change of a meeting by its organizer (RFC 6638 §3.2.1).
 type organizing struct {
 	*Tx
-	owner    *Party
-	old, now *meeting // nil before the meeting is created, and after it is deleted
-	opts     Options
-	isOver   bool // both versions ended so long ago that people get no mail
+	owner     *Party
+	old, now  *meeting // nil before the meeting is created, and after it is deleted
+	opts      Options
+	isOver    bool // both versions ended so long ago that people get no mail
+	isBooking bool // a user's change concerns a local room, so no copy may wait for a scanner
 
 	moved     map[*calendar.Component]bool // the items of now that are rescheduled
 	forced    map[*Party]bool              // by SCHEDULE-FORCE-SEND
@@ -96,21 +98,27 @@ func (g *organizing) getsMail(who *Party, n *notice) bool {
 }
 
 // verdictsOn screens what a notice would write into the accounts of some attendees.
-func (g *organizing) verdictsOn(n *notice, attendees ...*Party) []Verdict {
+func (g *organizing) verdictsOn(n *notice, limit time.Duration, attendees ...*Party) []Verdict {
 	var to []string
 	for _, who := range attendees {
 		to = append(to, who.Address)
 	}
-	return g.screen(calstore.Message{From: g.owner.Address, Purpose: n.purpose}, n.message, to...)
+	return g.screen(calstore.Message{From: g.owner.Address, Purpose: n.purpose}, n.message, limit, to...)
 }
 
 func (g *organizing) informColleagues(n *notice) error {
 	if len(n.colleagues) == 0 {
 		return nil
 	}
-	for i, verdict := range g.verdictsOn(n, n.colleagues...) {
+	limit, hasTime := screenTime, g.screenedFor < maxScreenTime // without time, a retry would end the same way
+	if g.isBooking {
+		limit = longScreenTime
+	}
+	for i, verdict := range g.verdictsOn(n, limit, n.colleagues...) {
 		who := n.colleagues[i]
 		switch {
+		case verdict == Undecided && (g.isBooking || hasTime), verdict == Unscanned && g.isBooking:
+			return errUnchecked()
 		case verdict != Passed || !g.fitsMoreCopies():
 			g.leaveToMail(who, n, verdict)
 		case !g.charge():
@@ -149,8 +157,12 @@ func (g *organizing) informColleague(who *Party, n *notice, notable bool) error 
 // informRoom cannot leave anything to mail, because a booking follows its meeting in the same command.
 func (g *organizing) informRoom(room *Party, n *notice, notable bool) error {
 	d := delivery{to: room}
+	g.isBooking = !g.isAdmin
 	if n.purpose != calstore.Cancellation { // that only deletes
-		verdict := g.verdictsOn(n, room)[0]
+		verdict := g.verdictsOn(n, screenTime, room)[0]
+		if verdict == Undecided { // that is no reason to decline, or to give up a booking
+			return errUnchecked()
+		}
 		d.noNewTimes = !g.isAdmin && (verdict != Passed && verdict != Unscanned || !g.charge())
 		d.timesOnly = d.noNewTimes || verdict != Passed
 	}

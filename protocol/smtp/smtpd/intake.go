@@ -51,7 +51,7 @@ func (s *intake) lookup() (context.Context, context.CancelFunc) {
 func (s *intake) ready() error {
 	err := s.srv.cfg.Store.Ready()
 	switch {
-	case err == nil:
+	case err == nil, s.isTrial: // a trial stores nothing, and a low disk still allows a cancellation
 		return nil
 	case errors.Is(err, store.ErrNoSpace):
 		return replyTo(err)

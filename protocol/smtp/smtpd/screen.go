@@ -20,13 +20,17 @@ const (
 	WouldJunk
 	WouldRefuse
 	WouldDeliver
+	NoForecast // the node has failed, whatever the message is
 )
 
 func forecastOf(refusal error) Forecast {
-	if replyTo(refusal).Temporary() {
-		return WouldWait
+	switch reply := replyTo(refusal); {
+	case !reply.Temporary():
+		return WouldRefuse
+	case reply.EnhancedCode[1] == 3: // the mail system (RFC 3463 §3.4)
+		return NoForecast
 	}
-	return WouldRefuse
+	return WouldWait
 }
 
 // Screen takes a message through the steps of Submit, but stores, logs and counts nothing. It is for

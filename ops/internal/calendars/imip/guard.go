@@ -13,13 +13,17 @@ import (
 )
 
 var verdictOf = map[smtpd.Forecast]calservice.Verdict{smtpd.WouldWait: calservice.Withheld, smtpd.WouldScanLater: calservice.Unscanned,
-	smtpd.WouldJunk: calservice.Junk, smtpd.WouldRefuse: calservice.Refused, smtpd.WouldDeliver: calservice.Passed}
+	smtpd.WouldJunk: calservice.Junk, smtpd.WouldRefuse: calservice.Refused, smtpd.WouldDeliver: calservice.Passed,
+	smtpd.NoForecast: calservice.Undecided}
 
 // Screen implements calservice.Guard, on any node. It composes the mail as the outbox would.
 func (s *Service) Screen(ctx context.Context, message calstore.Message) []calservice.Verdict {
-	verdicts := make([]calservice.Verdict, len(message.To))
+	verdicts := slices.Repeat([]calservice.Verdict{calservice.Withheld}, len(message.To))
 	if err := (&outgoing{Service: s, Message: message}).screen(ctx, verdicts); err != nil {
-		s.cfg.Logger.Warn("failed to check a calendar message, leaving it to mail", "from", message.From, "err", err)
+		s.cfg.Logger.Warn("failed to check a calendar message", "from", message.From, "err", err)
+		if !calservice.IsRefusal(err) {
+			return slices.Repeat([]calservice.Verdict{calservice.Undecided}, len(message.To))
+		}
 	}
 	return verdicts
 }

@@ -2,6 +2,7 @@ package imip
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/calendar/calservice"
 	"github.com/quorumail/quorumail/protocol/calendar/calservice/caltest"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/calstore"
@@ -20,14 +22,15 @@ import (
 // guardedSite is a site whose calendars have a Guard. Its checks object to the word "forbidden".
 type guardedSite struct {
 	*site
-	verdict      smtpd.Verdict
-	failure      error
-	quota, taken int // of the rate limit
+	verdict             smtpd.Verdict
+	failure             error
+	notReady, lookupErr error
+	quota, taken        int // of the rate limit
 }
 
 func newGuardedSite(t *testing.T) *guardedSite {
 	s := &guardedSite{site: newSite(t), quota: 100, verdict: smtpd.Verdict{Action: smtpd.Reject}}
-	s.svc.cfg.SMTP = recorder{must(smtpd.New(smtpd.Config{Mode: smtpd.JMAP, Hostname: "mx.x.vn", Store: s.site, Resolver: s.site, Auth: s.site,
+	s.svc.cfg.SMTP = recorder{must(smtpd.New(smtpd.Config{Mode: smtpd.JMAP, Hostname: "mx.x.vn", Store: s, Resolver: s.site, Auth: s,
 		AccountRate: s, Checks: s, SpoolDir: t.TempDir(), NewSummarizer: func() smtpd.Summarizer { return summarizer{mime.NewSummarizer()} }})), s.site}
 	s.Service = calservice.New(calservice.Config{Store: s.Store, SeesSite: s.SeesSite, Zone: s.svc.cfg.Zone, Now: s.svc.cfg.Now,
 		Language: func() string { return "en" }, Guard: s.svc})
@@ -44,6 +47,12 @@ func (s *guardedSite) Take(account string, n int) (ok bool) {
 		s.taken += n
 	}
 	return ok
+}
+
+func (s *guardedSite) Ready() error { return s.notReady }
+
+func (s *guardedSite) MaySendAs(context.Context, store.AccountID, smtp.Address) (bool, error) {
+	return true, s.lookupErr
 }
 
 func (s *guardedSite) NeedsContent(bool) bool { return true }
@@ -96,6 +105,35 @@ func TestRoomKeepsOnlyTimesOfWhatDidNotPass(t *testing.T) {
 		expectIn(t, s.event(an, "m"), "ACCEPTED")
 		s.expectWithout(room, "m", "forbidden")
 	}
+}
+
+func TestOutageNeitherSplitsNorDeclinesABooking(t *testing.T) {
+	for name, begin := range map[string]func(*guardedSite){
+		"scanner":    func(s *guardedSite) { s.failure = context.DeadlineExceeded },
+		"submission": func(s *guardedSite) { s.lookupErr = store.ErrUnavailable },
+		"directory": func(s *guardedSite) {
+			s.svc.cfg.MaySendAs = func(context.Context, store.AccountID, smtp.Address) (bool, error) { return false, store.ErrUnavailable }
+		},
+	} {
+		s := newGuardedSite(t)
+		begin(s)
+		err := s.Service.Update(t.Context(), s.User(an), func(tx *calservice.Tx) error {
+			_, err := tx.Put(must(tx.Calendar(s.Default(an))), "m", caltest.Event("m", append(meeting(an, binh, room), "COMMENT:forbidden")...), calservice.Options{})
+			return err
+		})
+		if !errors.Is(err, store.ErrUnavailable) {
+			t.Errorf("%s: got %v, want a temporary error", name, err)
+		}
+		s.expectWithout(room, "m", "UID")
+	}
+}
+
+// Readiness lags behind an election, so a node can commit while it still takes no mail.
+func TestNodeThatTakesNoMailStillSchedules(t *testing.T) {
+	s := newGuardedSite(t)
+	s.notReady = store.ErrUnavailable
+	s.put(an, "m", meeting(an, binh, room)...)
+	expectIn(t, s.event(binh, "m"), "ACCEPTED")
 }
 
 func TestInvitationCountsOnceAndWaitsVisibly(t *testing.T) {
