@@ -79,7 +79,7 @@ func TestQueueListChoosesEntries(t *testing.T) {
 	c.bad(exitFailed, "choose in, local or remote", "", "queue", "list", "--queue", "out")
 	c.bad(exitFailed, "quorumail status", "", "queue", "list", "--owner", "n9")
 	c.bad(exitFailed, "*@example.org", "", "queue", "list", "--sender", "example")
-	c.bad(exitUsage, "such as 90s, 30m, 1h or 2d", "", "queue", "list", "--older-than", "long")
+	c.bad(exitUsage, `--older-than: "long" is not a valid duration`, "", "queue", "list", "--older-than", "long")
 }
 
 func TestQueueListIsCutAtItsLimitAndGoesOn(t *testing.T) {

@@ -100,7 +100,11 @@ func (p *Part) plan(digest hash.Hash, outermost bool) error {
 
 // write leaves the errors of printing to w's Flush.
 func (p *Part) write(w *bufio.Writer, outermost bool) error {
-	fmt.Fprint(w, p.Header, Content(p.Type+Param("boundary", p.boundary), p.Encoding), crlf)
+	if content := Content(p.Type+Param("boundary", p.boundary), p.Encoding); outermost {
+		fmt.Fprint(w, p.Header, content, crlf)
+	} else { // the usual order, on which simple readers of reports rely
+		fmt.Fprint(w, content, p.Header, crlf)
+	}
 	if p.Open != nil {
 		return p.writeContent(w, outermost)
 	}

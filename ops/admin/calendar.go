@@ -113,7 +113,7 @@ type ImportedItems struct {
 	Updated   int           `json:"updated"`
 	Unchanged int           `json:"unchanged"`
 	Refused   []RefusedItem `json:"refused,omitempty"`
-Warnings []string `json:"warnings,omitempty"` // what was not understood in a file
+	Warnings  []string      `json:"warnings,omitempty"` // what was not understood in a file
 }
 
 // RefusedItem is an event, task or contact that could not be stored.
@@ -125,5 +125,5 @@ type RefusedItem struct {
 // Add adds the counts of another part of the import.
 func (i *ImportedItems) Add(more ImportedItems) {
 	*i = ImportedItems{i.Created + more.Created, i.Updated + more.Updated, i.Unchanged + more.Unchanged, append(i.Refused, more.Refused...),
-append(i.Warnings, more.Warnings...)}
+		append(i.Warnings, more.Warnings...)}
 }
