@@ -4,18 +4,19 @@ import json
 import re
 import sys
 from email import errors, message, parser, policy
+from typing import Any
 
-STRICT = policy.strict
+STRICT: Any = policy.strict
 
 
 class Part(message.EmailMessage):
-    def get_content_maintype(self):
+    def get_content_maintype(self) -> str:
         # Keeps the parser out of attached messages, whose defects are their authors'.
         attached = self.get_content_type() in ("message/rfc822", "message/global", "message/global-headers")
         return "application" if attached else super().get_content_maintype()
 
 
-def read_field(name, raw, defects):
+def read_field(name: str, raw: str, defects: list[str]) -> Any:
     text = raw.encode("ascii", "surrogateescape").decode("utf-8")
     value = STRICT.header_fetch_parse(name, text)
     # RFC 6532 allows UTF-8 in a local part, which has no other form. Nothing else needs 8 bits.
@@ -31,7 +32,7 @@ def read_field(name, raw, defects):
     return value
 
 
-def read(part, defects, may_be_8bit=True):
+def read(part: Any, defects: list[str], may_be_8bit: bool = True) -> dict[str, Any]:
     header = {}
     for name, raw in part.raw_items():
         value = read_field(name.lower(), raw, defects)
@@ -59,7 +60,7 @@ def read(part, defects, may_be_8bit=True):
     return out
 
 
-def check(raw):
+def check(raw: bytes) -> dict[str, Any]:
     out, defects = {}, []
     if not raw.endswith(b"\r\n") or re.search(rb"(?m)\x00|\r(?!\n)|(?<!\r)\n|^[^\r\n]{999}", raw):
         defects.append("NUL, a wrong line end, or a line over 998 bytes")
