@@ -17,7 +17,7 @@ import (
 // changes are the accounts whose mailboxes have to be compared with the index again.
 type changes struct {
 	mu       sync.Mutex
-	accounts map[store.AccountID]bool
+	accounts map[store.AccountID]time.Time // of the first change
 	all      bool
 	last     time.Time // of the last call to Changed
 }
@@ -26,7 +26,8 @@ type changes struct {
 // Call it after the change can be read in a View. It does not wait for the index.
 func (x *Index) Changed(account store.AccountID) {
 	x.changes.mu.Lock()
-	x.changes.accounts[account], x.changes.last = true, time.Now()
+	x.changes.last = time.Now()
+	x.changes.accounts[account] = earliest(x.changes.accounts[account], x.changes.last)
 	x.changes.mu.Unlock()
 	task.Wake(x.wake)
 }
@@ -42,18 +43,18 @@ func (x *Index) ChangedAll() {
 func (c *changes) add(account store.AccountID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.accounts[account] = true
+	c.accounts[account] = earliest(c.accounts[account], time.Now())
 }
 
-func (c *changes) take() (accounts map[store.AccountID]bool, all bool) {
+func (c *changes) take() (accounts map[store.AccountID]time.Time, all bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	accounts, all = c.accounts, c.all
-	c.accounts, c.all = map[store.AccountID]bool{}, false
+	c.accounts, c.all = map[store.AccountID]time.Time{}, false
 	return accounts, all
 }
 
-func (c *changes) putBack(accounts map[store.AccountID]bool, all bool) {
+func (c *changes) putBack(accounts map[store.AccountID]time.Time, all bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.Copy(c.accounts, accounts)
@@ -93,6 +94,9 @@ type job struct {
 	deleted  bool      // the mailbox no longer exists
 	retryAt  time.Time // after a failure
 	taken    time.Time // when Run took this copy
+
+	arrivals      []arrival // of the waiting messages, ascending
+	deferredSince time.Time // like since, for the deferred messages
 }
 
 func (j *job) key() []byte { return boxKey(j.account, j.mailbox) }
@@ -112,23 +116,24 @@ func (x *Index) update() error {
 		}
 	}
 	var failure error
-	for id := range accounts {
-		if err := x.view(func(v View) error { return x.survey(v, id) }); err != nil {
+	for id, changed := range accounts {
+		if err := x.view(func(v View) error { return x.survey(v, id, changed) }); err != nil {
 			failure = fmt.Errorf("account %d: %w", id, err)
-			x.changes.add(id)
+			x.changes.putBack(map[store.AccountID]time.Time{id: changed}, false)
 		}
 	}
 	return failure
 }
 
 // addAllAccounts adds the accounts that the mail, the index or the backlog knows.
-func (x *Index) addAllAccounts(accounts map[store.AccountID]bool) error {
+func (x *Index) addAllAccounts(accounts map[store.AccountID]time.Time) error {
+	add := func(id store.AccountID) { accounts[id] = earliest(accounts[id], time.Now()) }
 	for id := range x.backlog.jobs {
-		accounts[id] = true
+		add(id)
 	}
-	x.eachMeta([]byte{tableMeta}, []byte{tableMeta + 1}, func(a store.AccountID, _ store.MailboxID, _ meta) { accounts[a] = true })
+	x.eachMeta([]byte{tableMeta}, []byte{tableMeta + 1}, func(a store.AccountID, _ store.MailboxID, _ meta) { add(a) })
 	return x.view(func(v View) error {
-		return v.Accounts(0, func(a *storepb.Account) bool { accounts[store.AccountID(a.Id)] = true; return true })
+		return v.Accounts(0, func(a *storepb.Account) bool { add(store.AccountID(a.Id)); return true })
 	})
 }
 
@@ -158,8 +163,8 @@ func (x *Index) eachMeta(from, to []byte, f func(store.AccountID, store.MailboxI
 	}
 }
 
-// survey replaces the jobs of an account.
-func (x *Index) survey(v View, account store.AccountID) error {
+// survey replaces the jobs of an account. Its new messages did not arrive before changed.
+func (x *Index) survey(v View, account store.AccountID, changed time.Time) error {
 	boxes, err := v.Mailboxes(account)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return err
@@ -172,6 +177,9 @@ func (x *Index) survey(v View, account store.AccountID) error {
 		j := job{account: account, mailbox: id}
 		if old := x.backlog.jobs[account][id]; old != nil && !old.deleted {
 			j = *old
+		}
+		if j.waiting == 0 || store.UID(mb.UidNext) > j.uidNext {
+			j.arrived(changed)
 		}
 		if err := x.count(v, &j, mb, indexed[id]); err != nil {
 			return err
@@ -197,9 +205,6 @@ func (x *Index) survey(v View, account store.AccountID) error {
 func (x *Index) count(v View, j *job, mb *storepb.Mailbox, m meta) error {
 	uidNext, messages := store.UID(mb.UidNext), int(mb.Messages)
 	unused := int64(uidNext) - int64(messages)
-	if j.waiting == 0 {
-		j.since = time.Now()
-	}
 	switch {
 	case m.below == 0:
 		j.waiting = messages
@@ -216,6 +221,7 @@ func (x *Index) count(v View, j *job, mb *storepb.Mailbox, m meta) error {
 		}
 	}
 	j.deferred = m.deferred
+	j.indexedBelow(m.below)
 	j.uidNext, j.modSeq, j.unused, j.counted, j.cleanAt = uidNext, mb.HighestModseq, unused, true, time.Time{}
 	// After a crash the index can be ahead of the mail until the log has been replayed. The
 	// messages that are missing then were not expunged.
@@ -241,12 +247,8 @@ func (x *Index) commitBlock(j job, batch kv.Batch, added, deferred int) error {
 		return nil
 	}
 	now.deferred += deferred
-	if now.waiting -= added; added == j.waiting {
-		now.since = j.taken
-	}
-	if now.waiting == 0 {
-		x.changes.add(j.account) // drops the job
-	}
+	now.waiting -= added
+	x.changes.add(j.account) // the next update moves since, or drops the job
 	return nil
 }
 

@@ -121,7 +121,7 @@ func Open(cfg Config) (*Index, error) {
 	}
 	x := &Index{cfg: cfg, attachments: newAttachments(cfg), damaged: make(chan error, 1), wake: make(chan struct{}, 1)}
 	x.outage.mail, x.outage.logger = cfg.Mail, cfg.Logger
-	x.changes.accounts, x.changes.all = map[store.AccountID]bool{}, true
+	x.changes.accounts, x.changes.all = map[store.AccountID]time.Time{}, true
 	x.backlog.jobs = map[store.AccountID]map[store.MailboxID]*job{}
 	x.pace = pace{share: cfg.Share, lastChange: x.changes.latest, readCPU: readCPUTimes}
 	var err error

@@ -2,6 +2,7 @@ package textindex
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
@@ -9,15 +10,16 @@ import (
 	"github.com/quorumail/quorumail/internal/metric"
 )
 
-// Metrics are figures to watch. Waiting and Disk are brought up to date when Collector collects.
+// Metrics are figures to watch. Waiting, Lag and Disk are brought up to date when Collector collects.
 type Metrics struct {
 	prometheus.Collector
 	Indexed  prometheus.Counter // messages
 	Waiting  prometheus.Gauge   // messages
+	Lag      prometheus.Gauge   // seconds
 	Disk     prometheus.Gauge   // bytes
 	Rebuilds prometheus.Counter
 
-	index *atomic.Pointer[Index] // that Waiting and Disk are about
+	index *atomic.Pointer[Index] // that Waiting, Lag and Disk are about
 }
 
 // NewMetrics returns new metrics. The caller registers them.
@@ -28,6 +30,7 @@ func NewMetrics() *Metrics {
 		index:     &set.index,
 		Indexed:   set.Counter("quorumail_search_indexed_total", "Messages added to the search index."),
 		Waiting:   set.Gauge("quorumail_search_waiting", "Messages waiting to be added to the search index. 0 means that every message is indexed."),
+		Lag:       set.Gauge("quorumail_search_lag_seconds", "How long the oldest message that is not in the search index has waited on this node."),
 		Disk:      set.Gauge("quorumail_search_disk_bytes", "Disk space used by the search index."),
 		Rebuilds:  set.Counter("quorumail_search_rebuilds_total", "Rebuilds of the search index after damage."),
 	}
@@ -60,7 +63,7 @@ func (c *collector) measure(x *Index) (all []prometheus.Metric) {
 		x.setGauges()
 	}
 	m := x.cfg.Metrics
-	for _, live := range []prometheus.Metric{m.Indexed, m.Waiting, m.Disk, m.Rebuilds} {
+	for _, live := range []prometheus.Metric{m.Indexed, m.Waiting, m.Lag, m.Disk, m.Rebuilds} {
 		all = append(all, freeze(live))
 	}
 	return all
@@ -68,10 +71,12 @@ func (c *collector) measure(x *Index) (all []prometheus.Metric) {
 
 // setGauges needs x.backlog.mu.
 func (x *Index) setGauges() {
-	waiting := 0
+	waiting, lag, now := 0, time.Duration(0), time.Now()
 	for j := range x.backlog.all {
 		waiting += j.waiting + j.deferred
+		lag = max(lag, j.lag(now))
 	}
+	x.cfg.Metrics.Lag.Set(lag.Seconds())
 	x.cfg.Metrics.Waiting.Set(float64(waiting))
 	x.mu.RLock()
 	defer x.mu.RUnlock()
