@@ -2,7 +2,8 @@ package plaintext
 
 import (
 	"bytes"
-	"encoding/binary"
+
+	"github.com/segmentio/asm/ascii"
 )
 
 // BareLineFeeds counts the LFs in b that do not follow a CR in b.
@@ -44,17 +45,4 @@ func IndexLineStart(b []byte, c byte) int {
 }
 
 // HasEightBit reports whether b contains a byte above 127.
-func HasEightBit(b []byte) bool {
-	word := binary.NativeEndian.Uint64
-	for ; len(b) >= 32; b = b[32:] {
-		if (word(b)|word(b[8:])|word(b[16:])|word(b[24:]))&0x8080808080808080 != 0 {
-			return true
-		}
-	}
-	for _, c := range b {
-		if c >= 0x80 {
-			return true
-		}
-	}
-	return false
-}
+func HasEightBit(b []byte) bool { return !ascii.Valid(b) }

@@ -153,7 +153,8 @@ func (s *splitter) take(r run) bool {
 }
 
 func isBase64(line []byte) bool {
-	return !slices.ContainsFunc(line, func(c byte) bool { return c|0x20-'a' > 'z'-'a' && c-'/' > '9'-'/' && c != '+' })
+	return bytes.IndexByte(line, ' ') < 0 && // rules out a line of text at once
+		!slices.ContainsFunc(line, func(c byte) bool { return c|0x20-'a' > 'z'-'a' && c-'/' > '9'-'/' && c != '+' })
 }
 
 // looksRandom reports whether b seems to be compressed already, as images and ZIP files are. Two

@@ -161,7 +161,26 @@ func TestWrongDigestIsFound(t *testing.T) {
 		if got.Len() != (frames-1)*FrameBytes {
 			t.Errorf("%d frames: %d bytes were served", frames, got.Len())
 		}
+		if _, err := r.WriteTo(&got); !errors.Is(err, ErrCorrupt) {
+			t.Errorf("%d frames, second attempt: %v, want ErrCorrupt", frames, err)
+		}
 		must(t, r.Close())
+	}
+}
+
+func TestReadsWithoutADigestStillCheckTheFrames(t *testing.T) {
+	s := encodeSample(t, 1, text(3*FrameBytes))
+	s.encoded[len(s.encoded)-1] ^= 1
+	r, err := NewReader(bytes.NewReader(s.encoded), int64(len(s.encoded)))
+	must(t, err)
+	defer r.Close()
+	must(t, readFull(r, make([]byte, 100), 0))
+	SkipDigest(r)
+	if n, err := r.WriteTo(io.Discard); n != 2*FrameBytes || !errors.Is(err, ErrCorrupt) {
+		t.Errorf("read %d bytes: %v, want two frames and ErrCorrupt", n, err)
+	}
+	if [32]byte(r.(*reader).digest.Sum(nil)) != sha256.Sum256(nil) {
+		t.Error("a read of the header, or one after SkipDigest, was hashed")
 	}
 }
 

@@ -49,7 +49,7 @@ type reader struct {
 	at     int     // the frame in buffer; -1: none
 	buffer *[]byte // from takeBuffer; nil: none yet
 	closed bool
-	hashed int // frames that digest has seen, in order
+	hashed int // frames that digest has seen, in order; -1: it is skipped
 	digest hash.Hash
 }
 
@@ -70,10 +70,13 @@ func (r *reader) load(i int) ([]byte, error) {
 	if r.buffer == nil {
 		r.buffer = takeBuffer(r.h.rawOf(0))
 	}
+	if i == 1 && r.at == 0 {
+		r.hash(0, *r.buffer)
+	}
 	r.at = -1
 	raw, err := r.expand(i)
 	if err == nil {
-		err = r.hash(i, raw)
+		err = r.verify(i, raw)
 	}
 	if err != nil {
 		if r.onCorrupt != nil && errors.Is(err, ErrCorrupt) {
@@ -100,18 +103,39 @@ func (r *reader) expand(i int) ([]byte, error) {
 	return raw, nil
 }
 
-// hash follows the frames that are loaded in order, and compares the digest at the last one.
-func (r *reader) hash(i int, raw []byte) error {
-	if i != r.hashed {
-		return nil
+// hash follows the frames that are loaded in order.
+func (r *reader) hash(i int, raw []byte) {
+	if i == r.hashed {
+		r.digest.Write(raw)
+		r.hashed++
 	}
-	r.digest.Write(raw)
-	r.hashed++
+}
+
+// verify compares the digest at the last frame. The first of several frames is hashed only when the
+// second is loaded, because many readers want no more than the header and the text.
+func (r *reader) verify(i int, raw []byte) error {
+	if i > 0 || len(r.h.frames) == 1 {
+		r.hash(i, raw)
+	}
 	if r.hashed == len(r.h.frames) && !bytes.Equal(r.digest.Sum(nil), r.h.digest[:]) {
-		r.hashed = -1
 		return fmt.Errorf("digest of the body: %w", ErrCorrupt)
 	}
 	return nil
+}
+
+// SkipDigest makes a Reader check only the checksums of its frames. It is for callers that compute
+// the digest themselves, or that pass on none of the bytes.
+func SkipDigest(r Reader) {
+	if r, ok := r.(interface{ SkipDigest() }); ok {
+		r.SkipDigest()
+	}
+}
+
+// SkipDigest implements the function of that name.
+func (r *reader) SkipDigest() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.hashed = -1
 }
 
 // ReadAt implements io.ReaderAt.

@@ -206,6 +206,7 @@ func (s *fetchedBody) verify(id store.BodyID) error {
 		return err
 	}
 	defer reader.Close()
+	blob.SkipDigest(reader)
 	h := sha256.New()
 	if _, err := reader.WriteTo(h); err != nil {
 		return err
@@ -262,6 +263,9 @@ func (b *bodyReader) replace(failed blob.Reader, err error) error {
 	b.inner = other
 	return nil
 }
+
+// SkipDigest implements blob.SkipDigest.
+func (b *bodyReader) SkipDigest() { blob.SkipDigest(b.current()) }
 
 // Size implements blob.Reader.
 func (b *bodyReader) Size() int64 { return b.current().Size() }

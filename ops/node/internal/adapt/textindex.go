@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -44,7 +45,9 @@ func (v indexedView) Entries(a store.AccountID, m store.MailboxID, from store.UI
 
 // OpenBody implements textindex.Mail.
 func (m IndexedMail) OpenBody(ctx context.Context, id store.BodyID) (textindex.Body, error) {
-	return m.Replica.OpenBody(ctx, id)
+	body, err := m.Replica.OpenBody(ctx, id)
+	blob.SkipDigest(body)
+	return body, err
 }
 
 // Ready implements textindex.Mail. Indexing pauses while the disk is nearly full, while the node
