@@ -172,7 +172,7 @@ func TestFailuresThatAreNotTheDocumentsAreErrors(t *testing.T) {
 	}
 }
 
-// The other parsers rely on the limits of the worker, so only the tokenizer can be fuzzed in-process.
+// The other parsers rely on the limits of the worker, so only the tokenizers can be fuzzed in-process.
 func FuzzPDFOperations(f *testing.F) {
 	f.Add([]byte(`BT /F#31 9 Tf [(a\051) -3 <4>] TJ % x` + "\nBI ID x EI ET"))
 	f.Fuzz(func(t *testing.T, content []byte) {
@@ -182,6 +182,34 @@ func FuzzPDFOperations(f *testing.F) {
 		}
 		if tokens > len(content) {
 			t.Errorf("%d tokens in %d bytes", tokens, len(content))
+		}
+	})
+}
+
+func TestXMLWords(t *testing.T) {
+	for content, want := range map[string]string{
+		`<?x <t>'?><w:t a='">' b=">">a</w:t>no<w:t/>no<t>b</t ><w:br/><t>c`:             "ab c",
+		`<t>&lt;&amp;lt;&#x1EA1;&#98;<!-- <p>' --><![CDATA[<p>&amp;]]></t>`:             "<&lt;ạb<p>&amp;",
+		`<c r="A" t = 's'><v>1</v></c><c xt="s" r=' t="s"'><v>2</v></c><c><v>3</v><c "`: "2 3",
+		"<><t>a\u00a0b\u2003c\x7fd\xffe</t></>":                                         "a b c d e",
+	} {
+		for cut := range len(content) { // the first read ends there
+			if got := inProcess(docxWith(strings.Repeat(" ", 4096-cut), content)); got != want {
+				t.Fatalf("%q, cut at %d: %q, want %q", content, cut, got, want)
+			}
+		}
+	}
+}
+
+func FuzzXMLTokens(f *testing.F) {
+	f.Add([]byte(`<?x?><a:c t='s'>x<!-- --><![CDATA[]]></a:c>`))
+	f.Fuzz(func(t *testing.T, content []byte) {
+		for n, token, _ := splitXML(content, true); n > 0; n, token, _ = splitXML(content, true) {
+			if content = content[n:]; token[0] == '<' {
+				if name, attributes := cutName(token); len(name)+len(attribute(attributes, "t")) > n-len("<>") {
+					t.Errorf("%q has the name %q", token, name)
+				}
+			}
 		}
 	})
 }

@@ -3,16 +3,13 @@ package doctext
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
 	"path"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // Limits for one document.
@@ -20,7 +17,7 @@ const (
 	maxDocumentBytes = 48 << 20
 	maxMemoryBytes   = 256 << 20
 	maxCPUTime       = 5 * time.Second
-	// maxWallTime is only reached on an overloaded machine, because a worker never waits.
+	// maxWallTime is only reached on an overloaded machine, because the parsers never wait.
 	maxWallTime = time.Minute
 )
 
@@ -50,7 +47,7 @@ func IsDocument(subtype, name string) bool {
 }
 
 // Extractor starts the running binary as a worker. That binary must call Main if it is started
-// with WorkerArgument.
+// with WorkerArgument. Concurrent calls use separate workers, so the caller bounds their number.
 type Extractor struct {
 	wallTime time.Duration // replaces maxWallTime in tests
 }
@@ -66,8 +63,11 @@ func (e Extractor) Extract(ctx context.Context, documents []io.Reader) ([]string
 		if err != nil {
 			return nil, fmt.Errorf("extract the text of a document: %w", err)
 		}
-		texts = append(texts, strings.ToValidUTF8(text, ""))
-		if bytesLeft, cpuLeft = bytesLeft-len(text), cpuLeft-cpu; bytesLeft <= 0 || cpuLeft <= 0 {
+		bytesLeft, cpuLeft = bytesLeft-len(text), cpuLeft-cpu
+		if !utf8.ValidString(text) { // much faster than the repair
+			text = strings.ToValidUTF8(text, "")
+		}
+		if texts = append(texts, text); bytesLeft <= 0 || cpuLeft <= 0 {
 			break
 		}
 	}
@@ -78,49 +78,16 @@ func (e Extractor) Extract(ctx context.Context, documents []io.Reader) ([]string
 func (e Extractor) runWorker(ctx context.Context, document io.Reader, maxBytes int) (string, time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(e.wallTime, maxWallTime))
 	defer cancel()
-	binary, err := runningBinary()
+	if err := ctx.Err(); err != nil {
+		return "", 0, err
+	}
+	p, err := workers.take()
 	if err != nil {
 		return "", 0, err
 	}
-	input := &recordingReader{Reader: io.LimitReader(document, maxDocumentBytes)}
-	worker := exec.CommandContext(ctx, binary, WorkerArgument)
-	worker.Args[0], worker.Stdin, worker.Env = os.Args[0], input, []string{"GOMAXPROCS=1", "GOTRACEBACK=none"}
-	output, err := worker.StdoutPipe()
-	if err != nil {
-		return "", 0, err
-	}
-	if err := worker.Start(); err != nil {
-		return "", 0, err
-	}
-	text, err := io.ReadAll(io.LimitReader(output, int64(maxBytes)))
-	if len(text) == maxBytes {
-		_ = worker.Process.Kill() // it may have exited already
-	}
-	_ = worker.Wait() // most failures are the document's fault
-	if worker.ProcessState.ExitCode() == exitUnconfined {
-		err = errors.New("the worker cannot limit its resources")
-	}
-	return string(text), worker.ProcessState.UserTime() + worker.ProcessState.SystemTime(), errors.Join(err, input.err, ctx.Err())
-}
-
-// runningBinary returns a path that stays valid on Linux when an upgrade replaces the file.
-func runningBinary() (string, error) {
-	if runtime.GOOS == "linux" {
-		return "/proc/self/exe", nil
-	}
-	return os.Executable()
-}
-
-// recordingReader remembers a read error, which exec.Cmd does not tell from a broken pipe.
-type recordingReader struct {
-	io.Reader
-	err error
-}
-
-func (r *recordingReader) Read(p []byte) (int, error) {
-	n, err := r.Reader.Read(p)
-	if err != nil && err != io.EOF {
-		r.err = err
-	}
-	return n, err
+	before := p.cpu
+	text, err := p.extract(ctx, document, maxBytes)
+	used := p.cpu - before
+	workers.put(p)
+	return text, used, err
 }

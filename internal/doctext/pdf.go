@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"regexp"
+	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/ledongthuc/pdf"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // maxPDFDepth bounds the nesting of the page tree, and of forms within forms.
@@ -21,7 +24,7 @@ func writePDF(w *textWriter, document []byte) {
 	if pages.IsNull() {
 		pages = pageTree(withNewXref(document))
 	}
-	text := &pdfText{w: w, fonts: map[string]*pdfFont{}}
+	text := &pdfText{w: w, fonts: map[string]*pdfFont{}, pageFonts: map[string]map[string]*pdfFont{}}
 	text.writePages(pages, pdf.Value{}, 0)
 }
 
@@ -47,28 +50,37 @@ func pageTree(document []byte) (root pdf.Value) {
 }
 
 var (
-	objectStart = regexp.MustCompile(`(?m)(?:^|\r)(\d{1,6}) (\d{1,5}) obj\b`)
-	rootEntry   = regexp.MustCompile(`/Root\s+\d+\s+\d+\s+R`)
+	objectStart = lazy.Regexp(`[\r\n](\d{1,6}) (\d{1,5}) obj\b`)
+	rootEntry   = lazy.Regexp(`/Root\s+\d+\s+\d+\s+R`)
 )
 
 // withNewXref appends a cross-reference table of the objects that a scan finds, as viewers do for
-// a file whose offsets are wrong.
+// a file whose offsets are wrong. It returns nil if the file has no root.
 func withNewXref(document []byte) []byte {
-	table := []byte("\nxref\n")
-	offsets := map[string]int{}
-	matches := objectStart.FindAllSubmatchIndex(document, -1)
-	for _, m := range matches { // a later definition replaces an earlier one
-		offsets[string(document[m[2]:m[3]])] = m[2]
+	root := rootEntry().Find(document)
+	if root == nil {
+		return nil
 	}
-	size := 0
-	for _, m := range matches {
-		if number := string(document[m[2]:m[3]]); offsets[number] == m[2] {
-			n, _ := strconv.Atoi(number) // it has only digits
-			size, table = max(size, n+1), fmt.Appendf(table, "%d 1\n%d %s n\n", n, m[2], document[m[4]:m[5]])
+	entries, size := map[int]string{}, 0
+	for end := 0; ; { // the expression alone would be slow on images
+		n := lengthThrough(document[end:], " obj")
+		if n == 0 {
+			break
+		}
+		start := max(end, end+n-len("\n123456 12345 obj"))
+		end += n
+		near := document[start:min(end+1, len(document))]
+		if m := objectStart().FindSubmatchIndex(near); m != nil { // a later definition replaces an earlier one
+			number, _ := strconv.Atoi(string(near[m[2]:m[3]])) // it has only digits
+			entries[number], size = fmt.Sprintf("%d 1\n%d %s n\n", number, start+m[2], near[m[4]:m[5]]), max(size, number+1)
 		}
 	}
-	table = fmt.Appendf(table, "trailer\n<< /Size %d %s >>\nstartxref\n%d\n%%%%EOF", size, rootEntry.Find(document), len(document)+1)
-	return append(document, table...)
+	table := []byte("\nxref\n")
+	for _, number := range slices.Sorted(maps.Keys(entries)) {
+		table = append(table, entries[number]...)
+	}
+	table = fmt.Appendf(table, "trailer\n<< /Size %d %s >>\nstartxref\n%d\n%%%%EOF", size, root, len(document)+1)
+	return slices.Concat(document, table)
 }
 
 // writePages walks the page tree (ISO 32000-1 §7.7.3), in which resources are inherited.

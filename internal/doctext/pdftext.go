@@ -14,6 +14,9 @@ import (
 type pdfText struct {
 	w     *textWriter
 	fonts map[string]*pdfFont // by their dictionaries
+	// pageFonts has the fonts by name, for each list of fonts. Most pages have the same list, and
+	// the library decompresses a font's dictionary at every lookup.
+	pageFonts map[string]map[string]*pdfFont
 
 	endX, endY float64 // of the previous glyph on the page
 }
@@ -69,6 +72,13 @@ func (t *pdfText) run(content []byte, resources pdf.Value, state graphicsState, 
 	s := &contentStream{pdfText: t, graphicsState: state, text: identity, line: identity, resources: resources, fontNames: map[string]*pdfFont{}, depth: depth}
 	if !bytes.Contains(content, []byte("BT")) && !bytes.Contains(content, []byte("Do")) {
 		return
+	}
+	if depth == 0 {
+		list := resources.Key("Font").String()
+		if t.pageFonts[list] == nil {
+			t.pageFonts[list] = s.fontNames
+		}
+		s.fontNames = t.pageFonts[list]
 	}
 	for operator, operands := range operations(content) {
 		s.do(operator, operands)
@@ -205,7 +215,10 @@ func (s *contentStream) showGlyph(g glyph) {
 	s.advance(spacing)
 }
 
-func (s *contentStream) advance(x float64) { s.text = translation(x*s.scale, 0).times(s.text) }
+func (s *contentStream) advance(x float64) {
+	s.text[4] += x * s.scale * s.text[0]
+	s.text[5] += x * s.scale * s.text[1]
+}
 
 // followsClosely reports whether the next glyph begins about where the previous one ended.
 func (s *contentStream) followsClosely() bool {

@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"encoding/hex"
 	"iter"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // operand is a number, a name, a string or a bracket in a content stream or a CMap. The elements of
@@ -17,13 +18,18 @@ type operand struct {
 	text   string
 }
 
-const (
-	pdfSpace      = "\x00\t\n\f\r "
-	pdfDelimiters = pdfSpace + "()<>[]{}/%"
-)
+var pdfDelimiters, lineEnds = byteSet("\x00\t\n\f\r ()<>[]{}/%"), byteSet("\r\n")
+
+func byteSet(members string) *[256]bool {
+	var set [256]bool
+	for _, c := range []byte(members) {
+		set[c] = true
+	}
+	return &set
+}
 
 // inlineImageEnd is an EI that is followed by text, so that it is unlikely to be image data.
-var inlineImageEnd = regexp.MustCompile(`[\s>]EI(?:\s[\s -~]{0,8}$|\s[\s -~]{8}|$)`)
+var inlineImageEnd = lazy.Regexp(`[\s>]EI(?:\s[\s -~]{0,8}$|\s[\s -~]{8}|$)`)
 
 // operations yields each operator with its operands (ISO 32000-1 §7.8.2). The library's interpreter
 // cannot skip inline images.
@@ -49,7 +55,7 @@ func operations(content []byte) iter.Seq2[string, []operand] {
 }
 
 func afterInlineImage(content []byte) []byte {
-	if end := inlineImageEnd.FindIndex(content); end != nil {
+	if end := inlineImageEnd().FindIndex(content); end != nil {
 		return content[end[0]+len(" EI"):]
 	}
 	return nil
@@ -60,7 +66,7 @@ func cutToken(b []byte) (token operand, rest []byte) {
 	switch c := b[0]; {
 	case c == '(':
 		return cutLiteralString(b[1:])
-	case bytes.HasPrefix(b, []byte("<<")):
+	case hasPrefix(b, "<<"):
 		return operand{}, b[2:]
 	case c == '<':
 		digits, rest, _ := bytes.Cut(b[1:], []byte(">"))
@@ -69,11 +75,11 @@ func cutToken(b []byte) (token operand, rest []byte) {
 	case c == '[' || c == ']':
 		return operand{kind: c}, b[1:]
 	case c == '%':
-		return operand{}, b[lengthBefore(b, "\r\n"):]
+		return operand{}, b[lengthBefore(b, lineEnds):]
 	case c == '/':
 		n := 1 + lengthBefore(b[1:], pdfDelimiters)
 		return operand{kind: '/', text: unescapeName(string(b[1:n]))}, b[n:]
-	case strings.IndexByte(pdfDelimiters, c) >= 0:
+	case pdfDelimiters[c]:
 		return operand{}, b[1:]
 	}
 	n := lengthBefore(b, pdfDelimiters)
@@ -85,17 +91,20 @@ func cutToken(b []byte) (token operand, rest []byte) {
 }
 
 // lengthBefore returns the number of bytes before the first of the given ones, or before the end.
-func lengthBefore(b []byte, ends string) (n int) {
-	for n < len(b) && strings.IndexByte(ends, b[n]) < 0 {
+func lengthBefore(b []byte, ends *[256]bool) (n int) {
+	for n < len(b) && !ends[b[n]] {
 		n++
 	}
 	return n
 }
 
-var nameEscape = regexp.MustCompile(`#[0-9A-Fa-f]{2}`)
+var nameEscape = lazy.Regexp(`#[0-9A-Fa-f]{2}`)
 
 func unescapeName(name string) string {
-	return nameEscape.ReplaceAllStringFunc(name, func(escape string) string {
+	if !strings.Contains(name, "#") {
+		return name
+	}
+	return nameEscape().ReplaceAllStringFunc(name, func(escape string) string {
 		b, _ := hex.DecodeString(escape[1:]) // it has matched
 		return string(b)
 	})

@@ -1,34 +1,52 @@
 package doctext
 
 import (
-	"bufio"
 	"encoding/binary"
 	"io"
 	"unicode"
 	"unicode/utf16"
+	"unicode/utf8"
 )
+
+// textBufferBytes is the most text that is lost when a worker is killed.
+const textBufferBytes = 16 << 10
 
 // textWriter writes words with single spaces between them. It ignores write errors: the reader
 // kills the worker when it has enough.
 type textWriter struct {
-	out              *bufio.Writer
+	out              io.Writer
+	buffer           []byte
 	begun, separated bool
 }
 
-func newTextWriter(w io.Writer) *textWriter { return &textWriter{out: bufio.NewWriter(w)} }
+func newTextWriter(w io.Writer) *textWriter { return &textWriter{out: w} }
 
 // WriteString continues the present word. White space and control characters end it.
 func (w *textWriter) WriteString(s string) {
 	for _, r := range s {
-		if unicode.IsSpace(r) || unicode.IsControl(r) || r == unicode.ReplacementChar {
+		if r <= ' ' || r > '~' && isSeparator(r) {
 			w.Separate()
 			continue
 		}
 		if w.separated && w.begun {
-			_ = w.out.WriteByte(' ')
+			w.buffer = append(w.buffer, ' ')
 		}
-		_, _ = w.out.WriteRune(r)
-		w.begun, w.separated = true, false
+		w.buffer, w.begun, w.separated = utf8.AppendRune(w.buffer, r), true, false
+		if len(w.buffer) >= textBufferBytes {
+			w.flush()
+		}
+	}
+}
+
+// isSeparator is for characters after printable ASCII. Those up to U+00A0 are controls and spaces.
+func isSeparator(r rune) bool {
+	return r <= 0xA0 || r == unicode.ReplacementChar || (r == 0x1680 || r >= 0x2000) && unicode.IsSpace(r)
+}
+
+func (w *textWriter) flush() {
+	if len(w.buffer) > 0 {
+		_, _ = w.out.Write(w.buffer)
+		w.buffer = w.buffer[:0]
 	}
 }
 
@@ -42,7 +60,7 @@ func (w *textWriter) Attempt(readPart func()) {
 	defer func() {
 		_ = recover()
 		w.Separate()
-		_ = w.out.Flush()
+		w.flush()
 	}()
 	readPart()
 }

@@ -1,24 +1,24 @@
 package doctext
 
 import (
-	"archive/zip"
+	"bufio"
 	"bytes"
 	"cmp"
-	"encoding/xml"
+	"html"
 	"regexp"
 	"slices"
+
+	"github.com/klauspost/compress/zip"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // textFiles match the files with text in Office Open XML (ECMA-376) and OpenDocument archives. The
 // main text comes first, so that a limit cuts off the less important text.
-var textFiles = []*regexp.Regexp{
-	regexp.MustCompile(`(?i)^(word/document\d*|xl/sharedStrings|ppt/slides/slide\d+|content)\.xml$`),
-	regexp.MustCompile(`(?i)^(word/(header|footer|footnotes|endnotes|comments)\d*|xl/(worksheets/[^/]+|comments\d*|drawings/drawing\d+)|ppt/(notesSlides/notesSlide|diagrams/data)\d+|styles)\.xml$`),
+var textFiles = []func() *regexp.Regexp{
+	lazy.Regexp(`(?i)^(word/document\d*|xl/sharedStrings|ppt/slides/slide\d+|content)\.xml$`),
+	lazy.Regexp(`(?i)^(word/(header|footer|footnotes|endnotes|comments)\d*|xl/(worksheets/[^/]+|comments\d*|drawings/drawing\d+)|ppt/(notesSlides/notesSlide|diagrams/data)\d+|styles)\.xml$`),
 }
-
-// separators are the elements that begin or end a word, by local name: paragraphs, headings, cells,
-// tabs, spaces and line breaks. All others, such as a change of font, may occur within a word.
-var separators = []string{"p", "h", "si", "c", "comment", "tab", "s", "br", "cr", "line-break"}
 
 func writeZipped(w *textWriter, document []byte) {
 	archive, _ := zip.NewReader(bytes.NewReader(document), int64(len(document)))
@@ -30,7 +30,7 @@ func writeZipped(w *textWriter, document []byte) {
 	})
 	for _, name := range textFiles {
 		for _, file := range archive.File {
-			if name.MatchString(file.Name) {
+			if name().MatchString(file.Name) {
 				w.Attempt(func() { writeXML(w, file) })
 			}
 		}
@@ -47,27 +47,39 @@ func writeXML(w *textWriter, file *zip.File) {
 	defer content.Close()
 	openDocument := file.Name == "content.xml" || file.Name == "styles.xml"
 	inText, sharedString := false, false
-	for decoder := xml.NewDecoder(content); ; {
-		token, err := decoder.RawToken()
-		if err != nil {
-			return
-		}
-		var name string
-		switch token := token.(type) {
-		case xml.StartElement:
-			if name = token.Name.Local; name == "c" { // the value of such a cell is only an index
-				sharedString = slices.Contains(token.Attr, xml.Attr{Name: xml.Name{Local: "t"}, Value: "s"})
+	tokens := bufio.NewScanner(content)
+	tokens.Buffer(nil, maxDocumentBytes)
+	tokens.Split(splitXML)
+	for tokens.Scan() {
+		switch token, wanted := tokens.Bytes(), inText || openDocument; {
+		case token[0] != '<':
+			if wanted {
+				w.WriteString(html.UnescapeString(string(token))) // HTML has all the entities of XML
 			}
-			inText = name == "t" || name == "v" && !sharedString
-		case xml.EndElement:
-			name, inText = token.Name.Local, false
-		case xml.CharData:
-			if inText || openDocument {
-				w.WriteString(string(token))
+		case token[1] == '!' || token[1] == '?':
+			if wanted && hasPrefix(token, cdataStart) {
+				w.WriteString(string(token[len(cdataStart) : len(token)-len(cdataEnd)]))
 			}
-		}
-		if slices.Contains(separators, name) {
-			w.Separate()
+		default:
+			name, attributes := cutName(token)
+			opens := token[1] != '/' && token[len(token)-2] != '/'
+			if opens && string(name) == "c" { // the value of such a cell is only an index
+				sharedString = string(attribute(attributes, "t")) == "s"
+			}
+			inText = opens && (string(name) == "t" || string(name) == "v" && !sharedString)
+			if separatesWords(name) {
+				w.Separate()
+			}
 		}
 	}
+}
+
+// separatesWords reports whether an element is a paragraph, heading, cell, tab, space or line
+// break. All others, such as a change of font, may occur within a word.
+func separatesWords(localName []byte) bool {
+	switch string(localName) {
+	case "p", "h", "si", "c", "comment", "tab", "s", "br", "cr", "line-break":
+		return true
+	}
+	return false
 }

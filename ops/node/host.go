@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/doctext"
 	"github.com/quorumail/quorumail/internal/logging"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health/alert"
@@ -127,6 +128,7 @@ func (h *host) fatal(err error) {
 func (h *host) restart() {
 	bin, err := os.Executable()
 	if err == nil {
+		doctext.StopIdleWorkers()
 		err = syscall.Exec(bin, os.Args, os.Environ())
 	}
 	h.log.Error("failed to restart", "pkg", "node", "err", err)

@@ -6,12 +6,14 @@ import (
 	"runtime"
 	"strconv"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/doctext"
 )
 
 // cpuTimes are counters of CPU time.
 type cpuTimes struct {
 	idle, total time.Duration // of all CPUs of the machine
-	process     time.Duration // used by this process
+	process     time.Duration // used by this process and its workers
 	cpus        int           // that the process may run on
 	limit       int           // how many of them it may use at once, as in a container
 }
@@ -30,6 +32,7 @@ func readCPUTimes() (cpuTimes, bool) {
 		return cpuTimes{}, false
 	}
 	t, ok := parseCPUTimes(machine, process)
+	t.process += doctext.CPUTime()
 	t.cpus, t.limit = runtime.NumCPU(), runtime.GOMAXPROCS(0)
 	return t, ok
 }

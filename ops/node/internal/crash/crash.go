@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/doctext"
 	"github.com/quorumail/quorumail/internal/task"
 )
 
@@ -30,6 +31,7 @@ func Prepare(ctx context.Context, pause time.Duration, log *slog.Logger) (method
 		return "", nil, err
 	}
 	end := func() error {
+		doctext.StopIdleWorkers()
 		return syscall.Exec(binary, os.Args, append(os.Environ(), pauseVariable+"="+pause.String()))
 	}
 	if method = "exec"; replaced(binary) {

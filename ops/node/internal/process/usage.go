@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/doctext"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/bench"
 )
@@ -41,14 +42,15 @@ func RegisterUsage(s *admin.Server, c *cluster.Node, mainSite func() []cluster.S
 	)
 }
 
-// ownUsage returns the CPU time and the disk writes of this process since it started.
+// ownUsage returns the CPU time and the disk writes of this process since it started. The time
+// includes its workers.
 func ownUsage() (bench.Spent, error) {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
 		return bench.Spent{}, fmt.Errorf("read the CPU time: %w", err)
 	}
 	seconds := func(t syscall.Timeval) float64 { return float64(t.Sec) + float64(t.Usec)/1e6 }
-	s := bench.Spent{CPUSeconds: seconds(u.Utime) + seconds(u.Stime)}
+	s := bench.Spent{CPUSeconds: seconds(u.Utime) + seconds(u.Stime) + doctext.CPUTime().Seconds()}
 	raw, err := os.ReadFile("/proc/self/io")
 	if err != nil {
 		return s, nil // this system reports only the CPU time
