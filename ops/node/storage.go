@@ -91,13 +91,15 @@ func (n *node) openTexts(cache *kv.Cache) {
 	}
 	incarnation := n.id.Incarnation()
 	mail := adapt.IndexedMail{Replica: n.replica, Machine: n.machine, FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes}
+	peers := adapt.IndexPeers{Self: n.id.ID, Cluster: n.cluster, StoreNodes: n.roster.StoreNodes, Alive: n.roster.Alive}
 	x, err := textindex.Open(textindex.Config{Dir: dir, Mark: incarnation[:], Mail: mail, FS: n.platform.fs, Cache: cache,
-		Extractor: n.extractor, Notified: true, Metrics: n.meters.Search, Logger: n.log})
+		Extractor: n.extractor, Peers: peers, Notified: true, Metrics: n.meters.Search, Logger: n.log})
 	if err != nil {
 		n.log.Warn("failed to open the search index; searches will read every message", "pkg", "node", "err", err)
 		return
 	}
 	n.texts = x
+	peers.Serve(x)
 	n.mailChanges.Tell(x)
 }
 

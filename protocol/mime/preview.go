@@ -3,6 +3,7 @@ package mime
 import (
 	"bytes"
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -50,8 +51,26 @@ func previewOf(p *Part, raw io.ReaderAt) string {
 
 // makePreview returns the first PreviewRunes characters of the text that begins with raw, blanks and line ends made one.
 func makePreview(p *Part, raw []byte) string {
-	text, _ := io.ReadAll(io.LimitReader(DecodePart(p, bytes.NewReader(raw)), previewSourceHTML))
+	source := io.LimitReader(DecodePart(p, bytes.NewReader(raw)), previewSourceHTML)
+	var text []byte
+	for size := 2 * PreviewRunes; ; size *= 4 { // the beginning is usually enough
+		text = slices.Grow(text, size)
+		n, err := io.ReadFull(source, text[len(text):][:size])
+		text = text[:len(text)+n]
+		whole := text
+		if err == nil { // the last character may go on
+			whole = text[:max(norm.NFC.LastBoundary(text), 0)]
+		}
+		if preview, full := firstCharacters(whole); full || err != nil {
+			return preview
+		}
+	}
+}
+
+// firstCharacters returns the preview of a text, and whether more text would not change it.
+func firstCharacters(text []byte) (preview string, full bool) {
 	var b strings.Builder
+	b.Grow(min(len(text), PreviewRunes))
 	n, blank := 0, false
 	for _, r := range norm.NFC.String(string(text)) {
 		if unicode.IsSpace(r) || unicode.IsControl(r) || r == 0x200B || r == 0x200C || r == 0xFEFF || r == 0x034F || r == 0x00AD {
@@ -72,5 +91,5 @@ func makePreview(p *Part, raw []byte) string {
 		b.WriteRune(r)
 		n++
 	}
-	return strings.TrimSpace(b.String())
+	return strings.TrimSpace(b.String()), n >= PreviewRunes
 }

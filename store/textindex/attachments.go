@@ -2,41 +2,41 @@ package textindex
 
 import (
 	"context"
+	"crypto/cipher"
+	"errors"
 	"io"
 	"log/slog"
 	"slices"
-	"sync"
 
 	"golang.org/x/time/rate"
 
 	"github.com/quorumail/quorumail/internal/doctext"
-	"github.com/quorumail/quorumail/internal/lru"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
 
-// Extractor returns the texts of documents; see doctext.Extractor.
+// Extractor returns the texts of documents; see doctext.Extractor. It is called concurrently.
 type Extractor interface {
 	Extract(ctx context.Context, documents []io.Reader) ([]string, error)
 }
 
-// attachments extracts the text of attached documents, for one message at a time.
+// attachments extracts the text of attached documents.
 type attachments struct {
 	extractor Extractor
 	logger    *slog.Logger
 	warning   rate.Sometimes
-	turn      chan struct{} // holds a value during an extraction
+	turn      chan struct{} // holds a value for each extraction
+	searching chan struct{} // holds a value during that of a search, so searches leave a turn to Run
+	mac       cipher.AEAD   // for contentKey
 
-	mu sync.Mutex
-	// recent spares a message the extraction for each further recipient, and after a move. Guarded by mu.
-	recent *lru.Cache[store.BodyID, []string]
+	byMessage recent[store.BodyID, []string] // folded
+	byContent recent[contentKey, string]     // as extracted
 }
 
-const recentTextBytes = 4 << 20
-
-func newAttachments(cfg Config) *attachments {
+func newAttachments(cfg Config) (*attachments, error) {
+	mac, err := newMAC()
 	return &attachments{extractor: cfg.Extractor, logger: cfg.Logger, warning: rate.Sometimes{Interval: outageLogEvery},
-		turn: make(chan struct{}, 1), recent: lru.New[store.BodyID, []string](recentTextBytes)}
+		turn: make(chan struct{}, maxExtractions), searching: make(chan struct{}, 1), mac: mac}, err
 }
 
 // Documents returns the parts of a message whose text the index extracts.
@@ -45,7 +45,17 @@ func (x *Index) Documents(st *mime.Structure) []*mime.Part { return x.attachment
 // AttachmentTexts extracts the texts of a message's Documents, folded by mime.FoldCase, for a search
 // that cannot wait for the index. st and content are the results of mime.Unwrap.
 func (x *Index) AttachmentTexts(ctx context.Context, id store.BodyID, st *mime.Structure, content io.ReaderAt) ([]string, error) {
-	return x.attachments.texts(ctx, id, st, content)
+	a := x.attachments
+	if texts, ok := a.known(id, st); ok {
+		return texts, nil
+	}
+	select {
+	case a.searching <- struct{}{}:
+		defer func() { <-a.searching }()
+		return a.texts(ctx, id, st, content)
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 func (a *attachments) documents(st *mime.Structure) (parts []*mime.Part) {
@@ -59,27 +69,17 @@ func (a *attachments) documents(st *mime.Structure) (parts []*mime.Part) {
 
 // texts returns a slice that is not nil, and must not be changed, or an error.
 func (a *attachments) texts(ctx context.Context, id store.BodyID, st *mime.Structure, content io.ReaderAt) ([]string, error) {
-	parts := a.documents(st)
-	if len(parts) == 0 {
-		return []string{}, nil
-	}
-	if texts, ok := a.cached(id); ok {
-		return texts, nil
-	}
 	select {
 	case a.turn <- struct{}{}:
 		defer func() { <-a.turn }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if texts, ok := a.cached(id); ok { // a search and the index often want the same new message
+	if texts, ok := a.byMessage.get(id); ok { // a search and the index often want the same new message
 		return texts, nil
 	}
-	var documents []io.Reader
-	for _, p := range parts[:min(len(parts), doctext.MaxDocuments)] {
-		documents = append(documents, mime.DecodeTransfer(p.Encoding, io.NewSectionReader(content, p.BodyStart, p.Size())))
-	}
-	extracted, err := a.extractor.Extract(ctx, documents)
+	parts := a.documents(st)
+	extracted, err := a.extract(ctx, parts[:min(len(parts), doctext.MaxDocuments)], content)
 	if err != nil {
 		if ctx.Err() == nil {
 			a.warning.Do(func() {
@@ -89,16 +89,16 @@ func (a *attachments) texts(ctx context.Context, id store.BodyID, st *mime.Struc
 		return nil, err
 	}
 	texts := foldTexts(extracted)
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.recent.AddSized(id, texts, int64(textBytes(texts))+256)
+	a.byMessage.add(id, texts, textBytes(texts))
 	return texts, nil
 }
 
-func (a *attachments) cached(id store.BodyID) ([]string, bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.recent.Get(id)
+// known returns the texts of a message if they need no extraction.
+func (a *attachments) known(id store.BodyID, st *mime.Structure) ([]string, bool) {
+	if len(a.documents(st)) == 0 {
+		return []string{}, true
+	}
+	return a.byMessage.get(id)
 }
 
 // foldTexts applies the limit again, because folding expands some characters many times.
@@ -126,8 +126,11 @@ func textBytes(texts []string) (n int) {
 var unlistedWords = []byte{'*'}
 
 // readAttachments keeps the texts of a message's documents, and lists their words.
-func (r *reader) readAttachments(ctx context.Context, b *block, id store.BodyID, st *mime.Structure, content io.ReaderAt) error {
-	texts, err := r.attachments.texts(ctx, id, st, content)
+func (r *reader) readAttachments(ctx context.Context, b *block, m *message) error {
+	texts, err := r.awaitTexts(ctx, m)
+	if errors.Is(err, errExtracting) {
+		return err
+	}
 	if err != nil {
 		return store.Errorf(store.ErrUnavailable, "%v", err) // the message gets another attempt
 	}
@@ -137,11 +140,15 @@ func (r *reader) readAttachments(ctx context.Context, b *block, id store.BodyID,
 		_, _ = r.splitter.Write([]byte(text)) // never fails
 		r.splitter.End()
 	}
+	r.endAttachments()
+	return nil
+}
+
+func (r *reader) endAttachments() {
 	if r.open {
 		r.words.add(unlistedWords, r.place)
 	}
 	r.open, r.bytes = false, 0 // the texts answer for these words, so searches need not read the message
-	return nil
 }
 
 // lookInAttachments finds the messages of a block with the pattern in an attached document. It

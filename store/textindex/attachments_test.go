@@ -64,7 +64,7 @@ func TestFailedExtractionIsRepeated(t *testing.T) {
 	mail, extractor := newFakeMail(), &plainDocuments{err: context.DeadlineExceeded}
 	x, q := withDocuments(t, mail, extractor), Query{Pattern: mime.NewPattern("kho"), Attachments: true}
 	want := []store.UID{mail.add(1, []byte(mt.Part("application/pdf", "thuê kho")))}
-	w := &worker{Index: x, db: x.db, reader: newReader(mail.OpenBody, x.attachments, &x.pace)}
+	w := &worker{Index: x, db: x.db, reader: newReader(x)}
 	if err := w.addBlock(t.Context(), job{account: account, mailbox: 1, uidNext: want[0] + 1}); err != nil {
 		t.Fatal(err)
 	}

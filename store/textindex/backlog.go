@@ -97,6 +97,13 @@ type job struct {
 
 	arrivals      []arrival // of the waiting messages, ascending
 	deferredSince time.Time // like since, for the deferred messages
+
+	bulk   bool      // the next messages are many old ones, as of an import or a rebuild
+	served time.Time // when it last had its turn
+	// readBelow ends the messages that waited when the index was opened or rebuilt. They are never
+	// copied, so that a rebuild depends on nothing but the mail.
+	readBelow store.UID
+	indexer   store.ServerID // of Run's copy: the node to copy from; "": none
 }
 
 func (j *job) key() []byte { return boxKey(j.account, j.mailbox) }
@@ -120,6 +127,11 @@ func (x *Index) update() error {
 		if err := x.view(func(v View) error { return x.survey(v, id, changed) }); err != nil {
 			failure = fmt.Errorf("account %d: %w", id, err)
 			x.changes.putBack(map[store.AccountID]time.Time{id: changed}, false)
+		}
+	}
+	if all {
+		for j := range x.backlog.all {
+			j.readBelow, j.bulk = j.uidNext, true // until addBlock has seen the messages' dates
 		}
 	}
 	return failure
@@ -234,7 +246,18 @@ func (x *Index) count(v View, j *job, mb *storepb.Mailbox, m meta) error {
 // commitBlock commits the batch that adds messages of a job to the index. The metrics see both
 // effects at once: more messages are indexed, and fewer are waiting. Of the added messages, the
 // deferred ones keep waiting.
-func (x *Index) commitBlock(j job, batch kv.Batch, added, deferred int) error {
+func (x *Index) commitBlock(j job, batch kv.Batch, m meta, messages listed, deferred int) error {
+	added := len(messages.uids)
+	m.below, m.messages, m.deferred = messages.below(), m.messages+added, m.deferred+deferred
+	for _, size := range messages.bytes {
+		m.bytes += size
+	}
+	if m.at == 0 {
+		m.at = x.cfg.Now().Unix()
+	}
+	if err := batch.Set(metaKey(j.key()), m.encode()); err != nil {
+		return err
+	}
 	x.backlog.mu.Lock()
 	defer x.backlog.mu.Unlock()
 	if err := batch.Commit(false); err != nil { // what a crash takes is built again
@@ -242,7 +265,7 @@ func (x *Index) commitBlock(j job, batch kv.Batch, added, deferred int) error {
 	}
 	x.cfg.Metrics.Indexed.Add(float64(added - deferred))
 	now := x.backlog.jobs[j.account][j.mailbox]
-	if now == nil || now.unused != j.unused { // some of the messages may have been expunged
+	if now == nil || now.unused != j.unused || m.below > j.uidNext { // some of the messages may be expunged, or not counted
 		x.recountLocked(j)
 		return nil
 	}
@@ -268,10 +291,15 @@ func (x *Index) recountLocked(j job) {
 
 // postpone keeps a job that failed from holding up the others.
 func (x *Index) postpone(j job, d time.Duration) {
+	x.changeJob(j, func(now *job) { now.retryAt = time.Now().Add(d) })
+}
+
+// changeJob changes the job of which j is a copy, if it still exists.
+func (x *Index) changeJob(j job, change func(*job)) {
 	x.backlog.mu.Lock()
 	defer x.backlog.mu.Unlock()
 	if now := x.backlog.jobs[j.account][j.mailbox]; now != nil {
-		now.retryAt = time.Now().Add(d)
+		change(now)
 	}
 }
 

@@ -63,6 +63,11 @@ func (b *block) full() bool {
 	return len(b.uids) == maxMessages || b.wordBytes() >= maxBlockBytes
 }
 
+// vocabularies returns the block's words in the order in which a message adds to them.
+func (b *block) vocabularies() [3]*collected {
+	return [...]*collected{&b.attachments, &b.header, &b.body}
+}
+
 func (b *block) wordBytes() int {
 	return b.header.bytes + b.body.bytes + b.attachments.bytes + b.textBytes
 }
@@ -135,6 +140,9 @@ type listed struct {
 	// to each search for good.
 	deferred places
 }
+
+// below returns the UID after that of the last message.
+func (l listed) below() store.UID { return l.uids[len(l.uids)-1] + 1 }
 
 func readMessages(raw []byte) (l listed, err error) {
 	n, k := binary.Uvarint(raw)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/kv"
@@ -17,6 +18,8 @@ type worker struct {
 	reader      *reader
 	block       block
 	raw, packed []byte // of one section
+	// late says, by job.bulk, that such mail of this node's own accounts has waited for takeOverAfter.
+	late map[bool]bool
 }
 
 // newEntry is a message that the index does not have yet.
@@ -24,7 +27,11 @@ type newEntry struct {
 	uid   store.UID
 	email store.EmailID
 	bytes int64
+	date  int64 // the internal date, in seconds
 }
+
+// oldMail is the age from which a message that appears in a mailbox was not just delivered.
+const oldMail = time.Hour
 
 // addBlock indexes the next waiting messages of a mailbox.
 func (w *worker) addBlock(ctx context.Context, j job) error {
@@ -39,32 +46,42 @@ func (w *worker) addBlock(ctx context.Context, j job) error {
 		w.postpone(j, quietTime)
 		return err
 	}
+	old := w.cfg.Now().Sub(time.Unix(list[len(list)-1].date, 0)) > oldMail
+	if bulk := old && (j.bulk || len(list) == maxMessages); bulk != j.bulk {
+		w.changeJob(j, func(now *job) { now.bulk = bulk })
+		return nil // it gets its turn among its kind
+	}
+	readBelow, err := w.copyFromIndexer(ctx, j, m, list[0].uid)
+	if err != nil || readBelow == 0 {
+		return err
+	}
+	return w.buildBlock(ctx, j, m, slices.DeleteFunc(list, func(e newEntry) bool { return e.uid >= readBelow }))
+}
+
+// buildBlock reads messages into a block.
+func (w *worker) buildBlock(ctx context.Context, j job, m meta, list []newEntry) error {
+	box := j.key()
 	w.block.reset()
 	merged, err := w.mergeTail(box, len(list))
 	if err != nil {
 		return w.unreadable(err)
 	}
-	deferredBefore := w.block.deferred.len()
-	added, err := w.addMessages(ctx, list)
-	if err != nil {
+	b := &w.block
+	before, deferredBefore := len(b.uids), b.deferred.len()
+	if err := w.addMessages(ctx, list); errors.Is(err, errExtracting) {
+		w.postpone(j, extractionWait)
+	} else if err != nil {
 		return err
 	}
-	deferred := w.block.deferred.len() - deferredBefore
-	m.deferred += deferred
-	for _, msg := range list[:added] {
-		m.messages++
-		m.bytes += msg.bytes
-		m.below = msg.uid + 1
-	}
-	if m.at == 0 {
-		m.at = w.cfg.Now().Unix()
+	if len(b.uids) == before {
+		return nil
 	}
 	batch := w.db.NewBatch()
 	defer batch.Close()
-	if err := errors.Join(w.replace(batch, box, merged), batch.Set(metaKey(box), m.encode())); err != nil {
+	if err := w.replace(batch, box, merged); err != nil {
 		return err
 	}
-	return w.commitBlock(j, batch, added, deferred)
+	return w.commitBlock(j, batch, m, listed{uids: b.uids[before:], bytes: b.bytes[before:]}, b.deferred.len()-deferredBefore)
 }
 
 // nextEntries lists the messages for one block. It stops at the last one that the job has counted.
@@ -74,7 +91,7 @@ func (w *worker) nextEntries(j job, from store.UID) (list []newEntry, err error)
 			if uid >= j.uidNext {
 				return false
 			}
-			list = append(list, newEntry{uid, store.EmailID(e.Email), e.RawBytes})
+			list = append(list, newEntry{uid, store.EmailID(e.Email), e.RawBytes, e.InternalDateUnix})
 			return len(list) < maxMessages
 		})
 	})
@@ -84,24 +101,27 @@ func (w *worker) nextEntries(j job, from store.UID) (list []newEntry, err error)
 // emailsTogether is how many messages' records are read from one View.
 const emailsTogether = 32
 
-// addMessages adds messages to w.block until it is full, and returns their number: at least one.
-func (w *worker) addMessages(ctx context.Context, list []newEntry) (added int, err error) {
+// addMessages adds messages to w.block until it is full, or one must wait (errExtracting).
+func (w *worker) addMessages(ctx context.Context, list []newEntry) error {
 	for chunk := range slices.Chunk(list, emailsTogether) {
 		emails, err := w.emails(chunk)
 		if err != nil {
-			return 0, err
+			return err
 		}
 		for i, msg := range chunk {
-			if err := w.reader.add(ctx, &w.block, msg, emails[i]); err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
+			err := w.reader.add(ctx, &w.block, msg, emails[i])
+			if errors.Is(err, errExtracting) {
+				return err
+			}
+			if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
 				w.cfg.Logger.Debug("failed to read a message for the search index", "pkg", "textindex", "email", msg.email, "err", err)
 			}
-			added++
 			if err := w.pace.step(ctx); err != nil || w.block.full() {
-				return added, err
+				return err
 			}
 		}
 	}
-	return added, nil
+	return nil
 }
 
 // emails reads the records of messages. The record of a message that is gone is nil.

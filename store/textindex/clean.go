@@ -127,6 +127,7 @@ func (c *cleaner) flush() error {
 // remove deletes the index of a mailbox that no longer exists.
 func (w *worker) remove(j job) error {
 	defer w.recount(j)
+	w.clearCaches() // its account may have been erased
 	b := w.db.NewBatch()
 	defer b.Close()
 	from, to := blockKey(j.key(), 0, 0), blockKey(boxKey(j.account, j.mailbox+1), 0, 0)

@@ -22,6 +22,10 @@ type collected struct {
 	sets  []places // of the words that are in several messages
 	bytes int      // charged for the words: see wordBytes
 
+	// While recording, add appends each word to recorded once for a message, with a zero byte.
+	recording bool
+	recorded  []byte
+
 	// Senders choose the words, so the hash has random keys.
 	seed maphash.Seed
 	keys [2]uint64
@@ -59,10 +63,14 @@ func (c *collected) reset() {
 // add notes that a word is in the message at a place. It returns the bytes that were charged.
 func (c *collected) add(text []byte, place int) int {
 	i, isNew := c.intern(text, uint8(place))
+	if !isNew && c.words[i].place == uint8(place) {
+		return 0
+	}
+	if c.recording {
+		c.recorded = append(append(c.recorded, text...), 0)
+	}
 	if !isNew {
-		if c.words[i].place != uint8(place) {
-			c.mark(i, uint8(place))
-		}
+		c.mark(i, uint8(place))
 		return 0
 	}
 	if len(text) > 8 && !isASCII(text[8:]) || c.words[i].head&highBits != 0 {

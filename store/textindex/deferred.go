@@ -2,6 +2,7 @@ package textindex
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -124,10 +125,13 @@ func (r *rebuilder) rebuild(ctx context.Context) error {
 		if err := r.copyUpTo(i); err != nil {
 			return err
 		}
-		msg := newEntry{uid, emails[uid], r.list.bytes[i]}
+		msg := newEntry{uid: uid, email: emails[uid], bytes: r.list.bytes[i]}
 		if msg.email == 0 { // it was expunged, and the next cleaning removes it
 			r.block.addMessage(msg.uid, msg.bytes)
-		} else if _, err := r.addMessages(ctx, []newEntry{msg}); err != nil {
+		} else if err := r.addMessages(ctx, []newEntry{msg}); errors.Is(err, errExtracting) {
+			r.next.from, r.next.at = uid, time.Now().Add(extractionWait)
+			break
+		} else if err != nil {
 			return err
 		}
 		r.copied++

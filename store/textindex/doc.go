@@ -15,6 +15,15 @@
 // Nothing here must last: the mail is the truth, each node has an index of its own copy, and one that is missing, damaged, or of another format
 // is built anew from it. A batch that a crash takes is built again. UIDs are never used again, also not after a restore, so what is known of one stays right.
 //
+// # Sharing the work
+//
+// With Config.Peers, one node indexes an account's new mail, and the others copy its stored blocks
+// (peers.go, copy.go). A node takes a block only if its checksums are right, all of its messages
+// could be read, and it lists exactly the messages that both nodes have. Otherwise, and if the
+// indexer fails or is late, the node reads the messages itself. A rebuild never copies.
+//
+// The words of recent messages and the texts of recent documents are cached (recent.go).
+//
 // # What is exact
 //
 // SEARCH finds a text anywhere, also within words. A text without a separator (a blank, a comma) is in a message exactly when it is in one of
@@ -32,11 +41,14 @@
 // While a block is made, it takes some 10 MiB of memory; a search holds one block at a time. The
 // backlog has one small entry for each mailbox that is behind. Of a part that is neither text
 // nor a document, only the header and the first bytes are read. Package doctext bounds documents.
+// The caches take 12 MiB, and each of two extractions holds up to 8 MiB of documents.
 //
 // # Scheduling
 //
 // With Config.Notified, Run sleeps until the mail changes. It indexes every message, at full speed
 // on an idle node, and yields to a busy one (pace.go). It pauses while the node is not ready.
+// New mail comes before imports and rebuilds, and stops yielding when it has waited too long. Slow
+// documents are extracted in the background, and hold up only their account (slow.go).
 //
 // A message is waiting from when it is in a mailbox until a block with its words is committed. The
 // metric counts these messages when it is collected, so it is exact whatever Run is doing.
@@ -48,5 +60,5 @@
 //
 // # Goroutines
 //
-// None but those of the store, which Close ends. Run is one that the caller starts.
+// Those of the store, which Close ends, and those of extractions, which Run waits for. The caller starts Run.
 package textindex

@@ -66,6 +66,8 @@ type Config struct {
 
 	// Extractor reads attached documents; nil: their text is not indexed.
 	Extractor Extractor
+	// Peers share the indexing of new mail; nil: this node reads every message. It needs Notified.
+	Peers Peers
 
 	Rest    time.Duration    // before a retry after a failure, and see Notified; 15 s
 	Share   float64          // of one CPU, that an old backlog gets even on a busy node; 0.25. 1: indexing never yields
@@ -97,6 +99,7 @@ type Index struct {
 	cfg         Config
 	codec       codec
 	attachments *attachments
+	byBody      recent[store.BodyID, *messageWords]
 
 	mu         sync.RWMutex
 	db         kv.Store // nil: there is none now; guarded by mu
@@ -106,8 +109,12 @@ type Index struct {
 	wake    chan struct{} // tells Run of changes
 	changes changes
 	backlog backlog
-	pace    pace   // used by Run only
-	outage  outage // used by Run only
+
+	// Used by Run only.
+	pace        pace
+	outage      outage
+	extractions extractions
+	peerFailed  map[store.ServerID]time.Time
 }
 
 // format is that of the keys and values, and of the text that package mime extracts and folds. An
@@ -119,12 +126,16 @@ func Open(cfg Config) (*Index, error) {
 	if err := cfg.fill(); err != nil {
 		return nil, err
 	}
-	x := &Index{cfg: cfg, attachments: newAttachments(cfg), damaged: make(chan error, 1), wake: make(chan struct{}, 1)}
+	x := &Index{cfg: cfg, peerFailed: map[store.ServerID]time.Time{}, damaged: make(chan error, 1), wake: make(chan struct{}, 1)}
 	x.outage.mail, x.outage.logger = cfg.Mail, cfg.Logger
 	x.changes.accounts, x.changes.all = map[store.AccountID]time.Time{}, true
 	x.backlog.jobs = map[store.AccountID]map[store.MailboxID]*job{}
 	x.pace = pace{share: cfg.Share, lastChange: x.changes.latest, readCPU: readCPUTimes}
+	x.extractions.background = map[store.BodyID]*extraction{}
 	var err error
+	if x.attachments, err = newAttachments(cfg); err != nil {
+		return nil, fmt.Errorf("textindex: %w", err)
+	}
 	if x.codec, err = newCodec(); err != nil {
 		return nil, fmt.Errorf("textindex: %w", err)
 	}
@@ -233,6 +244,7 @@ func (x *Index) Close() error {
 	x.backlog.mu.Lock() // waits for a collection of the metrics
 	defer x.backlog.mu.Unlock()
 	x.backlog.closed = true
+	x.clearCaches()
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.db == nil {

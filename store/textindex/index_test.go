@@ -2,6 +2,7 @@ package textindex
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -35,7 +36,9 @@ type fakeMail struct {
 	changed                  func(store.AccountID) // nil: nobody is told
 	onOpen                   func()                // nil: nothing
 	views, opened, readBytes atomic.Int64
-	unread                   error // of OpenBody
+	unread                   error                      // of OpenBody
+	dated                    bool                       // new messages have the present date, not an old one
+	owners                   map[uint64]store.AccountID // of the mailboxes that are not account's
 	notReady                 error
 	fetch                    func(ctx context.Context, email int) error // nil: all bodies are local
 }
@@ -60,6 +63,9 @@ func (f *fakeMail) add(mailbox uint64, raw []byte) store.UID {
 	f.stored = append(f.stored, sum.Marshal())
 	uid := store.UID(mb.UidNext)
 	f.entries[mailbox][uid] = &storepb.Entry{Email: uint64(len(f.raw)), RawBytes: int64(len(raw))}
+	if f.dated {
+		f.entries[mailbox][uid].InternalDateUnix = time.Now().Unix()
+	}
 	mb.UidNext++
 	mb.HighestModseq++
 	mb.Messages++
@@ -89,6 +95,9 @@ func (f *fakeMail) drop(mailbox uint64) {
 func (f *fakeMail) tell() {
 	if f.changed != nil {
 		f.changed(account)
+		for _, a := range f.owners {
+			f.changed(a)
+		}
 	}
 }
 
@@ -146,10 +155,10 @@ func (v fakeView) Accounts(from store.AccountID, f func(*storepb.Account) bool) 
 }
 
 func (v fakeView) Mailboxes(a store.AccountID) (out []*storepb.Mailbox, err error) {
-	if a != account {
-		return nil, nil
-	}
 	for _, id := range slices.Sorted(maps.Keys(v.f.boxes)) {
+		if cmp.Or(v.f.owners[id], account) != a {
+			continue
+		}
 		mb := v.f.boxes[id]
 		out = append(out, &storepb.Mailbox{Id: mb.Id, UidNext: mb.UidNext, HighestModseq: mb.HighestModseq, Messages: mb.Messages, SizeBytes: mb.SizeBytes})
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/kv"
 )
 
 // mergeFactor is how many times larger a block must become for a merge to be worth it. Mail that
@@ -34,31 +35,38 @@ func (w *worker) mergeTail(box []byte, newMessages int) (merged []store.UID, err
 
 // tailToMerge returns the longest run of last blocks that is worth merging, the last block first.
 func (w *worker) tailToMerge(box []byte, newMessages int) ([]listed, error) {
-	it, err := w.db.Iter(blockKey(box, sectionMessages, 0), blockKey(box, sectionMessages+1, 0))
-	if err != nil {
-		return nil, err
-	}
-	defer it.Close()
 	var tail []listed
 	total, largest, wordBytes, worth := newMessages, 0, 0, 0
-	for ok := it.Last(); ok; ok = it.Prev() {
-		raw, err := w.codec.dec.DecodeAll(it.Value(), nil)
-		if err != nil {
-			return nil, err
-		}
-		list, err := readMessages(raw)
-		if err != nil {
-			return nil, err
-		}
+	err := w.blocksBefore(w.db, box, ^store.UID(0), func(list listed) bool {
 		total, largest, wordBytes = total+len(list.uids), max(largest, len(list.uids)), wordBytes+list.wordBytes
 		if total > maxMessages || wordBytes > maxBlockBytes/2 {
-			break
+			return false
 		}
 		if tail = append(tail, list); worthMerging(total, largest) {
 			worth = len(tail)
 		}
+		return true
+	})
+	return tail[:worth], err
+}
+
+// blocksBefore calls f for the blocks that begin before a UID, the last one first, until f returns false.
+func (x *Index) blocksBefore(r kv.Reader, box []byte, uid store.UID, f func(listed) bool) error {
+	it, err := r.Iter(blockKey(box, sectionMessages, 0), blockKey(box, sectionMessages, uid))
+	if err != nil {
+		return err
 	}
-	return tail[:worth], it.Err()
+	defer it.Close()
+	for ok := it.Last(); ok; ok = it.Prev() {
+		raw, err := x.codec.dec.DecodeAll(it.Value(), nil)
+		if err != nil {
+			return err
+		}
+		if list, err := readMessages(raw); err != nil || !f(list) {
+			return err
+		}
+	}
+	return it.Err()
 }
 
 // copyBlock appends the messages of a stored block that are to be kept to w.block.

@@ -14,6 +14,7 @@ import (
 type Metrics struct {
 	prometheus.Collector
 	Indexed  prometheus.Counter // messages
+	Copied   prometheus.Counter // those of Indexed that another node has read
 	Waiting  prometheus.Gauge   // messages
 	Lag      prometheus.Gauge   // seconds
 	Disk     prometheus.Gauge   // bytes
@@ -29,6 +30,7 @@ func NewMetrics() *Metrics {
 		Collector: set,
 		index:     &set.index,
 		Indexed:   set.Counter("quorumail_search_indexed_total", "Messages added to the search index."),
+		Copied:    set.Counter("quorumail_search_copied_total", "Indexed messages whose words were copied from another node."),
 		Waiting:   set.Gauge("quorumail_search_waiting", "Messages waiting to be added to the search index. 0 means that every message is indexed."),
 		Lag:       set.Gauge("quorumail_search_lag_seconds", "How long the oldest message that is not in the search index has waited on this node."),
 		Disk:      set.Gauge("quorumail_search_disk_bytes", "Disk space used by the search index."),
@@ -63,7 +65,7 @@ func (c *collector) measure(x *Index) (all []prometheus.Metric) {
 		x.setGauges()
 	}
 	m := x.cfg.Metrics
-	for _, live := range []prometheus.Metric{m.Indexed, m.Waiting, m.Lag, m.Disk, m.Rebuilds} {
+	for _, live := range []prometheus.Metric{m.Indexed, m.Copied, m.Waiting, m.Lag, m.Disk, m.Rebuilds} {
 		all = append(all, freeze(live))
 	}
 	return all

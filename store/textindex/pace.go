@@ -14,6 +14,7 @@ import (
 //     is none, it takes minShare, which grows to Config.Share as the backlog gets old.
 //   - While the process is busy with something else, such as searches that lack the index, indexing
 //     takes at least twice Config.Share.
+//   - Once new mail has waited for maxDelay, the share grows to a whole CPU within catchUpTime.
 //   - Otherwise it does not pause.
 //
 // The load of the machine alone would not do: nodes that share it would yield to each other.
@@ -22,8 +23,9 @@ type pace struct {
 	lastChange func() time.Time        // of the mail
 	readCPU    func() (cpuTimes, bool) // false: not known on this system
 
-	behindSince time.Time // of the oldest waiting message
-	resumed     time.Time // the start of the present slice
+	behindSince  time.Time // of the oldest waiting message
+	newMailSince time.Time // no new mail, seen or not, has waited for longer
+	resumed      time.Time // the start of the present slice
 
 	// The load is sampled every samplePeriod.
 	sampled time.Time
@@ -47,10 +49,14 @@ const (
 	minShare     = 0.02
 	// starvedAfter is the age of the backlog at which the least share reaches Config.Share.
 	starvedAfter = 5 * time.Minute
+	catchUpTime  = 6 * time.Second
 )
 
 // begin starts a slice after indexing has had nothing to do.
 func (p *pace) begin() { p.resumed = time.Now() }
+
+// waited takes time that was not work out of the slice.
+func (p *pace) waited(d time.Duration) { p.resumed = p.resumed.Add(max(d, 0)) }
 
 // step pauses if the slice is used up. It returns the error of ctx.
 func (p *pace) step(ctx context.Context) error {
@@ -59,9 +65,10 @@ func (p *pace) step(ctx context.Context) error {
 		return ctx.Err()
 	}
 	p.worked += worked
-	if share := p.currentShare(); share < 1 {
+	urgency := float64(time.Since(p.newMailSince)-maxDelay) / float64(catchUpTime)
+	if share := max(p.currentShare(), urgency); share < 1 {
 		task.Sleep(ctx, min(time.Duration(float64(worked)*(1/share-1)), maxPause))
-	} else {
+	} else if urgency < 1 { // in a busy process, each yield waits for all other goroutines
 		runtime.Gosched()
 	}
 	p.resumed = time.Now()

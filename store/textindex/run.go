@@ -12,8 +12,11 @@ import (
 // until no mail has changed for quietTime, or at most for maxDelay.
 const (
 	quietTime = time.Second
-	maxDelay  = 15 * time.Second
+	maxDelay  = 10 * time.Second
 )
+
+// bulkRound is how long Run begins jobs that are not urgent before it looks for new mail again.
+const bulkRound = time.Second
 
 // readyPoll is how often Run asks a node that is not ready.
 const readyPoll = time.Second
@@ -21,6 +24,7 @@ const readyPoll = time.Second
 // Run builds the index and keeps it up to date until ctx ends. Damage and failures of the disk are
 // not errors: Run rebuilds the index.
 func (x *Index) Run(ctx context.Context) error {
+	defer x.extractions.running.Wait()
 	var rebuilt time.Time
 	for ctx.Err() == nil {
 		select {
@@ -69,16 +73,18 @@ func (x *Index) work(ctx context.Context) (next time.Time) {
 	x.mu.RUnlock()
 	x.pace.begin()
 	for {
-		jobs, next := x.dueJobs()
+		jobs, next := w.dueJobs()
 		if len(jobs) == 0 {
 			return next
 		}
 		if w.reader == nil {
-			w.reader = newReader(x.outage.openBody, x.attachments, &x.pace)
+			w.reader = newReader(x)
 		}
 		// Each mailbox gets one block per round, so that a large mailbox does not hold up the others.
-		x.pace.behindSince = jobs[0].since
-		for _, j := range jobs {
+		for i, j := range jobs {
+			if i > 0 && !jobs[i-1].urgent() && time.Since(j.taken) >= bulkRound {
+				break
+			}
 			if w.db == nil || len(x.damaged) > 0 || x.pace.step(ctx) != nil {
 				return time.Now()
 			}
@@ -94,6 +100,8 @@ func (x *Index) work(ctx context.Context) (next time.Time) {
 }
 
 func (w *worker) do(ctx context.Context, j job) error {
+	w.reader.account, w.reader.waited = j.account, 0
+	w.changeJob(j, func(now *job) { now.served = time.Now() })
 	switch {
 	case j.deleted:
 		return w.remove(j)
@@ -105,36 +113,62 @@ func (w *worker) do(ctx context.Context, j job) error {
 	return w.addBlock(ctx, j)
 }
 
-// dueJobs returns copies of the jobs that are due, the oldest first, and when the next is due.
-func (x *Index) dueJobs() (jobs []job, next time.Time) {
+// dueJobs returns copies of the jobs that are due, in their order, and when the next is due. It
+// also sets w.late and the ages for w.pace.
+func (w *worker) dueJobs() (jobs []job, next time.Time) {
 	select {
-	case <-x.wake: // update sees that change
+	case <-w.wake: // update sees that change
 	default:
 	}
-	x.backlog.mu.Lock()
-	defer x.backlog.mu.Unlock()
-	if err := x.update(); err != nil {
-		x.cfg.Logger.Warn("failed to look for new mail for the search index", "pkg", "textindex", "err", err)
-		next = time.Now().Add(x.cfg.Rest)
+	indexerOf := w.indexers()
+	w.backlog.mu.Lock()
+	defer w.backlog.mu.Unlock()
+	if err := w.update(); err != nil {
+		w.cfg.Logger.Warn("failed to look for new mail for the search index", "pkg", "textindex", "err", err)
+		next = time.Now().Add(w.cfg.Rest)
 	}
-	x.setGauges()
-	if len(x.damaged) > 0 {
+	w.setGauges()
+	if len(w.damaged) > 0 {
 		return nil, time.Now()
 	}
-	now, quietAt := time.Now(), x.changes.latest().Add(quietTime)
-	for j := range x.backlog.all {
-		if at := j.dueAt(now, quietAt, x.outage.until); at.After(now) {
+	now, quietAt := time.Now(), w.changes.latest().Add(quietTime)
+	w.late, w.pace.behindSince, w.pace.newMailSince = map[bool]bool{}, now, now
+	for queued := range w.backlog.all {
+		j := *queued
+		if j.taken, j.indexer = now, indexerOf(j.account); j.waiting == 0 {
+			j.since = now
+		}
+		if j.urgent() && !j.retryAt.After(now) {
+			w.pace.newMailSince = earliest(w.pace.newMailSince, j.since)
+		}
+		if at := j.dueAt(now, quietAt, w.outage.until); at.After(now) {
 			next = earliest(next, at)
 			continue
 		}
-		due := *j
-		if due.taken = now; due.waiting == 0 {
-			due.since = now
+		w.pace.behindSince = earliest(w.pace.behindSince, j.since)
+		if j.indexer == "" && now.Sub(j.since) >= takeOverAfter {
+			w.late[j.bulk] = true
 		}
-		jobs = append(jobs, due)
+		jobs = append(jobs, j)
 	}
-	slices.SortFunc(jobs, func(a, b job) int { return a.since.Compare(b.since) })
+	slices.SortFunc(jobs, compareJobs)
 	return jobs, next
+}
+
+// urgent reports whether new mail waits.
+func (j *job) urgent() bool { return j.waiting > 0 && !j.bulk }
+
+// compareJobs puts new mail first, by its age. The other jobs take turns.
+func compareJobs(a, b job) int {
+	switch {
+	case a.urgent() && b.urgent():
+		return a.since.Compare(b.since)
+	case a.urgent():
+		return -1
+	case b.urgent():
+		return 1
+	}
+	return a.served.Compare(b.served)
 }
 
 func (j *job) dueAt(now, quietAt, outageUntil time.Time) time.Time {
@@ -143,6 +177,8 @@ func (j *job) dueAt(now, quietAt, outageUntil time.Time) time.Time {
 		return j.retryAt
 	case j.deleted || j.waiting >= maxMessages:
 		return now
+	case j.waiting > 0 && j.indexer != "":
+		return earliest(j.cleanAt, earliest(j.since.Add(maxDelay), quietAt).Add(copyDelay))
 	case j.waiting > 0:
 		return earliest(j.cleanAt, earliest(j.since.Add(maxDelay), quietAt))
 	case j.deferred > 0:
@@ -163,6 +199,7 @@ func earliest(a, b time.Time) time.Time {
 func (x *Index) beginAnew(reason error) error {
 	x.cfg.Logger.Warn("failed to read the search index; rebuilding it", "pkg", "textindex", "err", reason)
 	x.cfg.Metrics.Rebuilds.Inc()
+	x.clearCaches()
 	x.mu.Lock()
 	old, generation := x.db, x.generation
 	x.db = nil

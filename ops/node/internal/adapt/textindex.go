@@ -2,8 +2,10 @@ package adapt
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 
+	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/replica"
@@ -63,6 +65,42 @@ func (m IndexedMail) Ready() error {
 		return store.Errorf(store.ErrUnavailable, "the node is busy with clients")
 	}
 	return m.Replica.Ready()
+}
+
+// IndexPeers adapts the cluster to textindex.Peers.
+type IndexPeers struct {
+	Self       cluster.ServerID
+	Cluster    *cluster.Node
+	StoreNodes func() []cluster.Server
+	Alive      func(cluster.ServerID) bool
+}
+
+const methodIndexBlock = "search.block"
+
+// Nodes implements textindex.Peers.
+func (p IndexPeers) Nodes() (self store.ServerID, all []store.ServerID) {
+	for _, s := range p.StoreNodes() {
+		if p.Alive(s.ID) {
+			all = append(all, store.ServerID(s.ID))
+		}
+	}
+	slices.Sort(all)
+	return store.ServerID(p.Self), all
+}
+
+// Ask implements textindex.Peers.
+func (p IndexPeers) Ask(ctx context.Context, node store.ServerID, request []byte) ([]byte, error) {
+	return p.Cluster.Call(ctx, cluster.ServerID(node), methodIndexBlock, request)
+}
+
+// Serve lets x answer the other store nodes.
+func (p IndexPeers) Serve(x *textindex.Index) {
+	p.Cluster.Handle(methodIndexBlock, func(_ context.Context, from cluster.ServerID, request []byte) ([]byte, error) {
+		if !slices.ContainsFunc(p.StoreNodes(), func(s cluster.Server) bool { return s.ID == from }) {
+			return nil, store.Errorf(store.ErrInvalid, "only store nodes may read the search index")
+		}
+		return x.Answer(request)
+	})
 }
 
 // MailChanges passes changes of the state on to the search index, which is opened later.
