@@ -3,6 +3,8 @@ package kv
 import (
 	"bytes"
 	"errors"
+	"slices"
+	"strings"
 )
 
 // What a combined batch remembers is bounded, in keys and in bytes: one that changes a whole mailbox must not be kept twice in memory, and one that
@@ -23,13 +25,14 @@ type combined struct {
 	memory *Memory // does not change before the commit
 	forgot bool    // of lacks keys that were changed: the memory may be wrong about them
 	of     map[string]*pending
-	dirty  []string // keys of of that b may not have been told of; each once
-	n      int      // bytes of pending changes
-	held   int      // bytes of of
+	dirty  []*pending // the changes that b has not been told of; each key once
+	n      int        // bytes of pending changes
+	held   int        // bytes of of
 }
 
 // pending is what a combined batch knows of a key.
 type pending struct {
+	key     string
 	value   []byte // never changed in place
 	present bool
 	dirty   bool // b has not been told
@@ -37,17 +40,12 @@ type pending struct {
 }
 
 func (c *combined) Get(key []byte) ([]byte, error) {
-	p := c.of[string(key)]
+	p := c.known(key)
 	if p == nil {
-		if err := c.bound(); err != nil {
-			return nil, err
-		}
 		var err error
-		if p, err = c.find(key); err != nil {
+		if p, err = c.fetch(key); err != nil {
 			return nil, err
 		}
-		c.of[string(key)] = p
-		c.held += len(key) + len(p.value)
 	}
 	p.read = true
 	if !p.present {
@@ -56,23 +54,23 @@ func (c *combined) Get(key []byte) ([]byte, error) {
 	return bytes.Clone(p.value), nil
 }
 
-// find looks for a key that this batch does not know.
-func (c *combined) find(key []byte) (*pending, error) {
-	if p := c.remembered(key); p != nil {
-		return &pending{value: p.value, present: p.present}, nil
+// fetch reads a key that is not known, and remembers it.
+func (c *combined) fetch(key []byte) (*pending, error) {
+	if err := c.bound(); err != nil {
+		return nil, err
 	}
 	value, err := c.b.Get(key)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return nil, err
 	}
-	return &pending{value: value, present: err == nil}, nil
+	p := &pending{key: string(key), value: value, present: err == nil}
+	c.of[p.key] = p
+	c.held += len(key) + len(value)
+	return p, nil
 }
 
 func (c *combined) Has(key []byte) (bool, error) {
-	if p := c.of[string(key)]; p != nil {
-		return p.present, nil
-	}
-	if p := c.remembered(key); p != nil {
+	if p := c.known(key); p != nil {
 		return p.present, nil
 	}
 	return c.b.Has(key)
@@ -98,17 +96,17 @@ func (c *combined) put(key []byte, next pending) error {
 	}
 	old := c.of[string(key)]
 	if old == nil {
-		old = &pending{}
-		c.of[string(key)] = old
+		old = &pending{key: string(key)}
+		c.of[old.key] = old
 		c.held += len(key)
 	}
 	c.held += len(next.value) - len(old.value)
 	if old.dirty {
 		c.n -= len(key) + len(old.value)
 	} else {
-		c.dirty = append(c.dirty, string(key))
+		c.dirty = append(c.dirty, old)
 	}
-	next.read = old.read
+	next.key, next.read = old.key, old.read
 	*old = next
 	c.n += len(key) + len(next.value)
 	return nil
@@ -201,14 +199,19 @@ func (c *combined) Iter(lower, upper []byte) (Iterator, error) {
 	return c.b.Iter(lower, upper)
 }
 
+// handOver passes the changes to b in key order. Pebble then inserts a run of adjacent keys, such as
+// those of consecutive messages, with one search of its memtable. Each key occurs once, so the order
+// does not change the result.
 func (c *combined) handOver() error {
-	for i, k := range c.dirty {
-		p := c.of[k]
+	slices.SortFunc(c.dirty, func(a, b *pending) int { return strings.Compare(a.key, b.key) })
+	var key []byte
+	for i, p := range c.dirty {
+		key = append(key[:0], p.key...)
 		var err error
 		if p.present {
-			err = c.b.Set([]byte(k), p.value)
+			err = c.b.Set(key, p.value)
 		} else {
-			err = c.b.Delete([]byte(k))
+			err = c.b.Delete(key)
 		}
 		if err != nil {
 			c.dirty = c.dirty[i:]
@@ -216,6 +219,7 @@ func (c *combined) handOver() error {
 		}
 		p.dirty = false
 	}
+	clear(c.dirty) // or it would keep values that bound has dropped
 	c.dirty, c.n = c.dirty[:0], 0
 	return nil
 }

@@ -115,6 +115,36 @@ func TestCombinedBatches(t *testing.T) {
 	kvtest.Test(t, func(*testing.T) kv.Store { return combining{kv.NewMemory()} })
 }
 
+// recording is a batch that lists its changes.
+type recording struct {
+	kv.Batch
+	changes string
+}
+
+func (r *recording) Set(key, value []byte) error {
+	r.changes += fmt.Sprintf(" %s=%s", key, value)
+	return r.Batch.Set(key, value)
+}
+
+func (r *recording) Delete(key []byte) error {
+	r.changes += fmt.Sprintf(" -%s", key)
+	return r.Batch.Delete(key)
+}
+
+func TestCombinedBatchWritesLastChangesInKeyOrder(t *testing.T) {
+	r := &recording{Batch: kv.NewMemory().NewBatch()}
+	b := kv.Combine(r)
+	defer b.Close()
+	must(t, b.Delete([]byte("c")))
+	for i, k := range []string{"c", "a", "b", "a"} {
+		must(t, b.Set([]byte(k), fmt.Append(nil, i)))
+	}
+	must(t, errors.Join(b.Delete([]byte("b")), b.Commit(false)))
+	if want := " a=3 -b c=0"; r.changes != want {
+		t.Errorf("wrote%s, want%s", r.changes, want)
+	}
+}
+
 func TestNotFoundIsTheStoresNotFound(t *testing.T) {
 	if _, err := kv.NewMemory().Get([]byte("x")); !errors.Is(err, store.ErrNotFound) {
 		t.Errorf("got %v", err)

@@ -148,7 +148,7 @@ func (s *pebbleStore) Close() error {
 	return s.db.Close()
 }
 
-func (s *pebbleStore) NewBatch() Batch { return &pebbleBatch{store: s, b: s.db.NewIndexedBatch()} }
+func (s *pebbleStore) NewBatch() Batch { return &pebbleBatch{store: s, b: s.db.NewBatch()} }
 
 func (s *pebbleStore) Flush() error {
 	if s.readOnly {

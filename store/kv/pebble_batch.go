@@ -2,6 +2,7 @@ package kv
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -13,11 +14,47 @@ type pebbleBatch struct {
 	b     *pebble.Batch
 }
 
-func (b *pebbleBatch) Get(key []byte) ([]byte, error) { return pebbleGet(b.b, key) }
-func (b *pebbleBatch) Has(key []byte) (bool, error)   { return pebbleHas(b.b, key) }
-func (b *pebbleBatch) Iter(lower, upper []byte) (Iterator, error) {
-	return pebbleIter(b.b, lower, upper)
+// reader returns the store with the batch's changes. Few batches are read after their first change,
+// so the index that this takes is built on demand.
+func (b *pebbleBatch) reader() (pebble.Reader, error) {
+	switch {
+	case b.b.Indexed():
+		return b.b, nil
+	case b.b.Empty():
+		return b.store.db, nil
+	}
+	plain, indexed := b.b, b.store.db.NewIndexedBatch()
+	if err := indexed.Apply(plain, nil); err != nil {
+		return nil, errors.Join(fmt.Errorf("index a batch: %w", err), indexed.Close())
+	}
+	b.b = indexed
+	return indexed, plain.Close()
 }
+
+func (b *pebbleBatch) Get(key []byte) ([]byte, error) {
+	r, err := b.reader()
+	if err != nil {
+		return nil, err
+	}
+	return pebbleGet(r, key)
+}
+
+func (b *pebbleBatch) Has(key []byte) (bool, error) {
+	r, err := b.reader()
+	if err != nil {
+		return false, err
+	}
+	return pebbleHas(r, key)
+}
+
+func (b *pebbleBatch) Iter(lower, upper []byte) (Iterator, error) {
+	r, err := b.reader()
+	if err != nil {
+		return nil, err
+	}
+	return pebbleIter(r, lower, upper)
+}
+
 func (b *pebbleBatch) Len() int     { return b.b.Len() }
 func (b *pebbleBatch) Close() error { return b.b.Close() }
 

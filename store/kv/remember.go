@@ -8,13 +8,19 @@ const (
 
 // Memory is what combined batches of one store, one after the other, know of the keys that they read: the few records that each of them reads
 // are looked for once. Nothing else may change these keys. The zero value is ready.
-type Memory struct{ of map[string]*pending }
+type Memory struct {
+	of       map[string]*pending
+	lastKeys int // how many keys the last batch had; the next one starts with room for as many
+}
 
 // Combine is the function of that name, for a batch that begins when the one before it has ended.
-func (m *Memory) Combine(b Batch) Batch { return &combined{b: b, memory: m, of: map[string]*pending{}} }
+func (m *Memory) Combine(b Batch) Batch {
+	return &combined{b: b, memory: m, of: make(map[string]*pending, m.lastKeys), dirty: make([]*pending, 0, m.lastKeys)}
+}
 
 // learn takes over what a batch knows that was committed.
 func (m *Memory) learn(c *combined) {
+	m.lastKeys = len(c.of)
 	if m.of == nil {
 		m.of = map[string]*pending{}
 	}
@@ -31,10 +37,10 @@ func (m *Memory) learn(c *combined) {
 	}
 }
 
-// remembered is what the batches before this one knew of a key, if that still holds.
-func (c *combined) remembered(key []byte) *pending {
-	if c.forgot {
-		return nil
+// known returns what this batch knows of a key, or else what earlier batches knew, if that still holds.
+func (c *combined) known(key []byte) *pending {
+	if p := c.of[string(key)]; p != nil || c.forgot {
+		return p
 	}
 	return c.memory.of[string(key)]
 }
