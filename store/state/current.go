@@ -38,7 +38,8 @@ func newGeneration(db kv.Store, name string) *generation {
 	// An answer brings a new thread key as well.
 	db = kv.Filtered(db, kv.Table{Prefix: key(tabBody)}, kv.Table{Prefix: key(tabResend), PartBytes: 8}, kv.Table{Prefix: key(tabThreadLink)})
 	// Each recipient of each message is looked up in these tables, which seldom change.
-	db = kv.Cached(db, key(tabDomain), key(tabAddress), key(tabAccount), key(tabSetting), key(tabRoute), key(tabMemo), key(tabServer))
+	// Each read of a mailbox looks for its flag overrides, which few mailboxes have.
+	db = kv.Cached(db, key(tabDomain), key(tabAddress), key(tabAccount), key(tabSetting), key(tabRoute), key(tabMemo), key(tabServer), key(tabOverride))
 	g := &generation{Store: db, name: name, skipped: skippedCommands{}}
 	g.users.Store(1)
 	return g

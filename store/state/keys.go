@@ -161,7 +161,7 @@ var (
 
 // key builds a replicated key from strings, byte slices and numbers.
 func key(table byte, parts ...any) []byte {
-	k := make([]byte, 0, 64)
+	k := make([]byte, 0, 128) // on the stack; most keys need a fraction of it on the heap
 	k = append(k, 'R', byte(group>>8), byte(group), table)
 	for _, p := range parts {
 		switch v := p.(type) {
@@ -177,7 +177,7 @@ func key(table byte, parts ...any) []byte {
 			panic("state: a key part of an unknown type")
 		}
 	}
-	return k
+	return append(make([]byte, 0, len(k)), k...)
 }
 
 // after is the first key behind all that begin with prefix.

@@ -208,6 +208,7 @@ type batch struct {
 	spent   keptWork                // by the command
 	ledger  ledgerWriter            // of the command
 	tracked *trackedBatch           // nil unless changes are tracked
+	encoded []byte                  // the buffer of save; Set copies it
 
 	mailEvents []mailEvent     // of the command
 	groups     map[string]bool // addresses that the command has found to be groups
@@ -494,10 +495,11 @@ func load(r kv.Reader, k []byte, v proto.Message) (found bool, err error) {
 var marshal = proto.MarshalOptions{Deterministic: true}
 
 func (b *batch) save(k []byte, v proto.Message) error {
-	raw, err := marshal.Marshal(v)
+	raw, err := marshal.MarshalAppend(b.encoded[:0], v)
 	if err != nil {
 		return fmt.Errorf("encode %q: %w", k, err)
 	}
+	b.encoded = raw
 	return b.Set(k, raw)
 }
 

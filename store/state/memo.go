@@ -212,17 +212,25 @@ func (v *View) Memo(a store.AccountID, kind string, k []byte) (*storepb.Memo, er
 
 // Memos reads one for each key.
 func (v *View) Memos(a store.AccountID, kind string, keys [][]byte) ([]*storepb.Memo, error) {
-	cr, err := v.Cluster()
-	if err != nil {
-		return nil, err
-	}
+	// Every message changes the cluster's record, so it is not cached. Only memos that expire need it.
+	var cr *storepb.ClusterRecord
 	out := make([]*storepb.Memo, len(keys))
-	for i, k := range keys {
-		if len(k) > MaxMemoKeyBytes {
+	for i, name := range keys {
+		if len(name) > MaxMemoKeyBytes {
 			continue
 		}
-		if out[i], err = loadMemo(v, cr, memoKey(uint64(a), kind, k)); err != nil {
+		k, m := memoKey(uint64(a), kind, name), &storepb.Memo{}
+		found, err := load(v, k, m)
+		if err == nil && m.UntilTick != 0 && cr == nil {
+			cr, err = v.Cluster()
+		}
+		if err != nil {
 			return nil, err
+		}
+		if gone, err := memoExpired(v, cr, k, m); err != nil {
+			return nil, err
+		} else if found && !gone {
+			out[i] = m
 		}
 	}
 	return out, nil
