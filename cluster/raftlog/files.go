@@ -75,19 +75,33 @@ const (
 	// The file grows by growBatches average batches, and by growBytes at least.
 	growBatches = 16
 	growBytes   = 32 << 10
+	// zeroWriteBytes bounds one write of zeros. Linux caches a large write in large folios, and each
+	// later batch would make a whole folio dirty.
+	zeroWriteBytes = 16 << 10
 )
 
 // WriteAt implements io.WriterAt.
 func (f *segmentFile) WriteAt(p []byte, at int64) (int, error) {
 	f.average += (len(p) - f.average) / 8
-	padded := p
-	if max(len(p), f.average) <= smallBatchBytes && at+int64(len(p)) > f.size {
-		padded = make([]byte, max(growBytes, growBatches*f.average))
-		copy(padded, p)
-	}
-	n, err := f.File.WriteAt(padded, at)
+	grows := at+int64(len(p)) > f.size
+	n, err := f.File.WriteAt(p, at)
 	f.size = max(f.size, at+int64(n))
-	return min(n, len(p)), err
+	if err == nil && grows && max(len(p), f.average) <= smallBatchBytes {
+		err = f.extend(at + int64(max(growBytes, growBatches*f.average)))
+	}
+	return n, err
+}
+
+// extend appends zeros until the file has the given size.
+func (f *segmentFile) extend(size int64) error {
+	zeros := make([]byte, zeroWriteBytes)
+	for f.size < size {
+		n, err := f.File.WriteAt(zeros[:min(size-f.size, zeroWriteBytes-f.size%zeroWriteBytes)], f.size)
+		if f.size += int64(n); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Sync makes the bytes durable.
