@@ -8,8 +8,10 @@ import (
 	"io"
 	"math"
 	"net"
+	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -132,6 +134,8 @@ type frameWriter struct {
 	dead   bool   // guarded by mu
 	room   *callLimit
 	done   chan struct{}
+	// expected counts the answers that handlers are still working on.
+	expected atomic.Int32
 }
 
 func newFrameWriter(c net.Conn) *frameWriter {
@@ -148,6 +152,13 @@ func (w *frameWriter) run(c net.Conn) {
 		w.mu.Lock()
 		for len(w.buf) == 0 && !w.dead {
 			w.cond.Wait()
+		}
+		if w.expected.Load() > 0 && len(w.buf) < writePiece {
+			// One commit ends many calls, and the scheduler runs this goroutine right after the first
+			// of them. Yielding once lets the others add their answers to the same write.
+			w.mu.Unlock()
+			runtime.Gosched()
+			w.mu.Lock()
 		}
 		if w.dead {
 			w.mu.Unlock()

@@ -43,10 +43,13 @@ func ServeCalls(ctx context.Context, c Conn, h Handler) {
 			return
 		}
 		running.Add(1)
+		w.expected.Add(1)
 		go func() {
 			defer running.Done()
 			defer room.release(len(f.body))
-			if a := answerOf(ctx, c.From, f, h); w.awaitRoom(ctx, a) {
+			a := answerOf(ctx, c.From, f, h)
+			w.expected.Add(-1)
+			if w.awaitRoom(ctx, a) {
 				w.send(a)
 			}
 		}()
