@@ -1,9 +1,10 @@
 package gossip
 
 import (
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // refusalsEvery paces the warnings about messages that no key opens: who sends them may send many.
@@ -14,14 +15,14 @@ const refusalsEvery = 10 * time.Second
 type logs struct{ g *Gossip }
 
 var (
-	suspected = regexp.MustCompile(`Suspect (\S+) has failed`)
-	sender    = regexp.MustCompile(`from=(\S+)`)
+	suspected = lazy.Regexp(`Suspect (\S+) has failed`)
+	sender    = lazy.Regexp(`from=(\S+)`)
 )
 
 func (l logs) Write(line []byte) (int, error) {
 	text := strings.TrimSpace(string(line))
 	log := l.g.cfg.Logger
-	switch m := suspected.FindStringSubmatch(text); {
+	switch m := suspected().FindStringSubmatch(text); {
 	case m != nil:
 		l.g.suspect(m[1])
 	case strings.Contains(text, "No installed keys could decrypt") || strings.Contains(text, "not encrypted"):
@@ -38,7 +39,7 @@ func (l logs) Write(line []byte) (int, error) {
 // refused warns of messages that no key opens.
 func (g *Gossip) refused(text string) {
 	from := "unknown"
-	if m := sender.FindStringSubmatch(text); m != nil {
+	if m := sender().FindStringSubmatch(text); m != nil {
 		from = m[1]
 	}
 	g.mu.Lock()

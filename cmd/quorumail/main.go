@@ -24,8 +24,9 @@ func main() {
 	defer stop()
 	stdout, flushOut := protectTerminal(os.Stdout)
 	stderr, flushErr := protectTerminal(os.Stderr)
-	root := rootCommand()
-	root.SetArgs(commandArgs(os.Args))
+	args := commandArgs(os.Args)
+	root := rootFor(args)
+	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := root.ExecuteContext(ctx)
@@ -43,7 +44,17 @@ const rootHelp = `Quorumail is a highly available mail server with Raft replicat
 To set up a cluster, run "quorumail init" on the first machine and
 "quorumail join" on the others. To try it locally, run "quorumail dev".`
 
-func rootCommand() *cobra.Command {
+// rootFor spares sendmail, which runs once for each message, the building of all other commands.
+func rootFor(args []string) *cobra.Command {
+	if len(args) > 0 && args[0] == "sendmail" {
+		return newRoot(func(root *cobra.Command) { root.AddCommand(sendmailCommand()) })
+	}
+	return rootCommand()
+}
+
+func rootCommand() *cobra.Command { return newRoot(addAllCommands) }
+
+func newRoot(addCommands func(root *cobra.Command)) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "quorumail",
 		Short:         "Highly available mail server with Raft replication",
@@ -54,6 +65,15 @@ func rootCommand() *cobra.Command {
 	}
 	root.PersistentPreRun = moveTempDir
 	root.PersistentFlags().StringP("config", "c", config.DefaultPath, "configuration file of this node")
+	addCommands(root)
+	wrapFlagHelp(root)
+	addAliases(root)
+	remoteFlags(root)
+	checkUsage(root)
+	return root
+}
+
+func addAllCommands(root *cobra.Command) {
 	addGroup(root, "Setup", initCommand(), joinCommand(), inviteCommand(), serveCommand(), containerCommand(), configCommand(), devCommand())
 	addGroup(root, "Users and domains", domainCommand(), accountCommand(), aliasCommand("alias"), aliasCommand("group"), shareCommand(),
 		mailingListCommand(), roomCommand(), calendarCommand(), contactsCommand(), directoryCommand(), forwardCommand(), vacationCommand(), sieveCommand(), importCommand(), exportCommand(),
@@ -68,11 +88,6 @@ func rootCommand() *cobra.Command {
 	addGroup(root, "Backup and recovery", backupCommand(), restoreCommand(), undeleteCommand(), recallCommand(), recoverCommand(), skipCommand(), promoteCommand(), mergeCommand(), jobCommand())
 	addResourceCommands(root, "Mail flow")
 	root.AddCommand(manualCommand())
-	wrapFlagHelp(root)
-	addAliases(root)
-	remoteFlags(root)
-	checkUsage(root)
-	return root
 }
 
 // addGroup adds commands that --help lists under one heading.

@@ -28,18 +28,26 @@ func TestBinaryExecutesNoTemplates(t *testing.T) {
 // Every admin command, sendmail call and attachment worker pays for the initialization of all
 // packages. Allocated bytes stand in for time, because they are the same on every machine.
 func TestPackagesInitializeCheaply(t *testing.T) {
-	const maxBytes = 512 << 10
+	const maxPackageKiB, maxOwnKiB, maxOthersKiB = 224, 1100, 3100
 	version := exec.Command(needBinary(t), "--version")
-	version.Env = append(os.Environ(), "GODEBUG=inittrace=1")
+	version.Env = append(os.Environ(), "GODEBUG=inittrace=1", "GOGC=off", "GOMAXPROCS=1") // so that pools keep their content
 	trace, err := version.CombinedOutput()
-	packages := regexp.MustCompile(`(?m)^init github.com/quorumail/quorumail/(\S+) .* (\d+) bytes`).FindAllStringSubmatch(string(trace), -1)
+	packages := regexp.MustCompile(`(?m)^init (\S+) .* (\d+) bytes`).FindAllStringSubmatch(string(trace), -1)
 	if err != nil || len(packages) == 0 {
 		t.Fatalf("no trace: %v\n%s", err, trace)
 	}
+	var own, others int
 	for _, p := range packages {
-		if allocated, _ := strconv.Atoi(p[2]); allocated > maxBytes {
-			t.Errorf("%s allocates %d KiB at every start, the limit is %d: see internal/lazy", p[1], allocated>>10, maxBytes>>10)
+		allocated, _ := strconv.Atoi(p[2])
+		if p[1] != "main" && !strings.HasPrefix(p[1], "github.com/quorumail/") {
+			others += allocated
+		} else if own += allocated; allocated>>10 > maxPackageKiB {
+			t.Errorf("%s allocates %d KiB at every start, the limit is %d: see internal/lazy", p[1], allocated>>10, maxPackageKiB)
 		}
+	}
+	if own>>10 > maxOwnKiB || others>>10 > maxOthersKiB {
+		t.Errorf("at every start, our packages allocate %d KiB (limit %d) and dependencies %d KiB (limit %d):\n%s",
+			own>>10, maxOwnKiB, others>>10, maxOthersKiB, trace)
 	}
 }
 

@@ -3,12 +3,12 @@ package main
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/tally"
 	"github.com/quorumail/quorumail/store"
 )
@@ -42,7 +42,7 @@ func exitCode(err error) int {
 }
 
 // emptyListDefault matches what pflag omits only for its own list types.
-var emptyListDefault = regexp.MustCompile(`\s+\(default\s+\[\]\)`)
+var emptyListDefault = lazy.Regexp(`\s+\(default\s+\[\]\)`)
 
 // wrapFlagHelp makes --help wrap the descriptions of flags at 100 columns. A usage template could do
 // that too, but text/template would keep the linker from removing unused methods.
@@ -58,7 +58,7 @@ func wrapFlagHelp(root *cobra.Command) {
 		for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
 			text = strings.Replace(text, strings.TrimSpace(flags.FlagUsages()), strings.TrimSpace(flags.FlagUsagesWrapped(100)), 1)
 		}
-		cmd.Print(emptyListDefault.ReplaceAllString(text, ""))
+		cmd.Print(emptyListDefault().ReplaceAllString(text, ""))
 		return err
 	})
 }

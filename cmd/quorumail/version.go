@@ -1,10 +1,10 @@
 package main
 
 import (
-	"regexp"
 	"runtime/debug"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/store/broken"
 )
 
@@ -22,13 +22,13 @@ func programVersion() string {
 }
 
 // pseudoVersionPrefix matches the part of a Go pseudo-version that precedes the commit.
-var pseudoVersionPrefix = regexp.MustCompile(`^v.*[-.]\d{14}-`)
+var pseudoVersionPrefix = lazy.Regexp(`^v.*[-.]\d{14}-`)
 
 // versionOf returns the release number, followed by "+" and the build if that is known. The build
 // comes from the linker or, failing that, from the module version that the Go toolchain recorded.
 func versionOf(build string, info *debug.BuildInfo) string {
 	if build == "" && info != nil {
-		build = strings.ReplaceAll(pseudoVersionPrefix.ReplaceAllString(info.Main.Version, ""), "+", "-")
+		build = strings.ReplaceAll(pseudoVersionPrefix().ReplaceAllString(info.Main.Version, ""), "+", "-")
 	}
 	switch build {
 	case "", "devel", "(devel)", "v" + release:

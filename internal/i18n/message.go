@@ -2,9 +2,10 @@ package i18n
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Message is a text that can be shown in any language. Without a Code it is literal Text or, if it
@@ -60,7 +61,7 @@ func Join(sep string, messages ...Message) (joined Message) {
 // String returns the English text.
 func (m Message) String() string { return m.Text }
 
-var placeholder = regexp.MustCompile(`\{\d+\}`)
+var placeholder = lazy.Regexp(`\{\d+\}`)
 
 // In returns the text in a language such as "vi", or in English if there is no translation.
 func (m Message) In(language string) string {
@@ -78,7 +79,7 @@ func (m Message) In(language string) string {
 	if !ok {
 		return m.Text
 	}
-	return placeholder.ReplaceAllStringFunc(translation, func(p string) string {
+	return placeholder().ReplaceAllStringFunc(translation, func(p string) string {
 		if n, _ := strconv.Atoi(p[1 : len(p)-1]); n >= 1 && n <= len(m.Args) {
 			return m.Args[n-1].In(language)
 		}
@@ -99,6 +100,9 @@ func (m Message) translation(catalogue map[string]string) (string, bool) {
 // build formats each argument by its verb, so that a catalogue needs no verbs.
 func build(code, text, format string, args []any) Message {
 	m := Message{Code: code, Text: text, Args: make([]Message, len(args))}
+	if len(args) == 0 {
+		return m
+	}
 	for _, v := range verbsOf(format) {
 		if v.arg >= len(args) {
 			continue
@@ -122,11 +126,11 @@ type verb struct {
 	arg        int    // counted from 0
 }
 
-var directive = regexp.MustCompile(`%%|%([-+# 0-9.]*)(?:\[(\d+)\])?([a-zA-Z])`)
+var directive = lazy.Regexp(`%%|%([-+# 0-9.]*)(?:\[(\d+)\])?([a-zA-Z])`)
 
 func verbsOf(format string) (verbs []verb) {
 	next := 0
-	for _, at := range directive.FindAllStringSubmatchIndex(format, -1) {
+	for _, at := range directive().FindAllStringSubmatchIndex(format, -1) {
 		if at[6] < 0 {
 			continue // a literal percent sign
 		}

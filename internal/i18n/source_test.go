@@ -117,7 +117,7 @@ func TestCataloguesMatchTheSource(t *testing.T) {
 			if format == "" && !slices.Contains(computedTopics, topicOf(code)) {
 				t.Errorf("locales/%s translates %s, which nothing uses", language, code)
 			}
-			for _, p := range placeholder.FindAllString(translation, -1) {
+			for _, p := range placeholder().FindAllString(translation, -1) {
 				if n, _ := strconv.Atoi(strings.Trim(p, "{}")); n < 1 || n > compile(code, format).args {
 					t.Errorf("locales/%s: %s has no argument for %s", language, code, p)
 				}
@@ -163,7 +163,7 @@ func TestStoredFormatsAreUnambiguous(t *testing.T) {
 			if p.literal == 0 {
 				t.Errorf("%s: %q matches any text", code, format)
 			}
-			text := directive.ReplaceAllStringFunc(format, func(verb string) string {
+			text := directive().ReplaceAllStringFunc(format, func(verb string) string {
 				if sample, ok := map[byte]string{'%': "%", 'd': "7", 'q': `"x"`}[verb[len(verb)-1]]; ok {
 					return sample
 				}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Stored text can quote a remote server, so these bound the work that one text can cause.
@@ -16,7 +18,7 @@ const (
 )
 
 // smtpReply finds where a text begins to quote a remote server, whose words are never translated.
-var smtpReply = regexp.MustCompile(`(?:^|: )[245]\d\d[ -]`)
+var smtpReply = lazy.Regexp(`(?:^|: )[245]\d\d[ -]`)
 
 // Stored returns English text that will be stored or sent to other nodes as a plain string, and
 // that Recognize can translate later. The code is only read by this package's tests, which keep
@@ -36,7 +38,7 @@ func recognize(text string, budget *int) Message {
 		return Literal(text)
 	}
 	ownEnd := len(text)
-	if quoted := smtpReply.FindStringIndex(text); quoted != nil {
+	if quoted := smtpReply().FindStringIndex(text); quoted != nil {
 		ownEnd = quoted[0]
 	}
 	var best *pattern

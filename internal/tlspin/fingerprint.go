@@ -6,11 +6,11 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Fingerprint is the SHA-256 hash of a certificate in DER form.
@@ -25,7 +25,7 @@ func (f Fingerprint) String() string {
 }
 
 // label matches what openssl, certutil and GnuTLS print before the digits.
-var label = regexp.MustCompile(`^(certhash\(sha256\)|sha2?(256|1)(fingerprint)?|fingerprint)[=:]*`)
+var label = lazy.Regexp(`^(certhash\(sha256\)|sha2?(256|1)(fingerprint)?|fingerprint)[=:]*`)
 
 // Parse reads a fingerprint of 64 hexadecimal digits in any letter case. Colons, hyphens and spaces
 // are ignored, and so is a label such as "sha256 Fingerprint=" or "SHA256:".
@@ -37,7 +37,7 @@ func Parse(text string) (f Fingerprint, err error) {
 		}
 		return unicode.ToLower(r)
 	}, text)
-	raw, err := hex.DecodeString(strings.ReplaceAll(label.ReplaceAllString(digits, ""), ":", ""))
+	raw, err := hex.DecodeString(strings.ReplaceAll(label().ReplaceAllString(digits, ""), ":", ""))
 	switch {
 	case err == nil && len(raw) == sha256.Size:
 		return Fingerprint(raw), nil

@@ -9,12 +9,12 @@ import (
 	"hash/fnv"
 	"maps"
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/store"
@@ -92,9 +92,9 @@ func (l *Log) subjectName(subject string) string {
 // Fields that are no secrets can still hold one: the path of a webhook's URL, a password in front of a host, a token in the place of its
 // name. The patterns work on JSON.
 var (
-	userInfo = regexp.MustCompile(`(\w+://)?(?:[^\s"\\:/]|\\.)+:(?:[^\s"\\]|\\.)+@`)
-	token    = regexp.MustCompile(`qma_\w+`)
-	urlPath  = regexp.MustCompile(`(://[^\s"\\/?#]+)[/?#](?:[^\s"\\]|\\.)+`)
+	userInfo = lazy.Regexp(`(\w+://)?(?:[^\s"\\:/]|\\.)+:(?:[^\s"\\]|\\.)+@`)
+	token    = lazy.Regexp(`qma_\w+`)
+	urlPath  = lazy.Regexp(`(://[^\s"\\/?#]+)[/?#](?:[^\s"\\]|\\.)+`)
 )
 
 func details(c admin.Call) map[string]any {
@@ -105,9 +105,9 @@ func details(c admin.Call) map[string]any {
 			continue
 		}
 		if c.Method.Who != admin.Auditors { // an auditor's query must be kept as it was asked
-			raw = urlPath.ReplaceAll(userInfo.ReplaceAll(raw, []byte("${1}…@")), []byte("${1}/…"))
+			raw = urlPath().ReplaceAll(userInfo().ReplaceAll(raw, []byte("${1}…@")), []byte("${1}/…"))
 		}
-		raw = token.ReplaceAll(raw, []byte("…"))
+		raw = token().ReplaceAll(raw, []byte("…"))
 		if kept[name] = json.RawMessage(raw); len(raw) > maxDetailBytes || !json.Valid(raw) {
 			kept[name] = shorten(string(raw), maxDetailBytes)
 		}
@@ -120,7 +120,7 @@ func details(c admin.Call) map[string]any {
 	return kept
 }
 
-var secretName = regexp.MustCompile(`(?i)pass|pw|secret|token|credential|key`)
+var secretName = lazy.Regexp(`(?i)pass|pw|secret|token|credential|key`)
 
 // withoutSecrets hides a password that somebody has put among named settings, instead of into its own field.
 func withoutSecrets(value any) any {
@@ -130,7 +130,7 @@ func withoutSecrets(value any) any {
 	}
 	settings = maps.Clone(settings)
 	for name := range settings {
-		if secretName.MatchString(name) {
+		if secretName().MatchString(name) {
 			settings[name] = "…"
 		}
 	}

@@ -7,11 +7,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
@@ -41,7 +41,7 @@ func Claim(dir, owner string) error {
 }
 
 // leftOver matches what a first backup leaves when it is cut off.
-var leftOver = regexp.MustCompile(`^(bodies|cluster|offline-\d+|state-(new|\d+)-[0-9a-f]{8}|(manifest\.json|cluster)\..*tmp.*)$`)
+var leftOver = lazy.Regexp(`^(bodies|cluster|offline-\d+|state-(new|\d+)-[0-9a-f]{8}|(manifest\.json|cluster)\..*tmp.*)$`)
 
 func checkFolder(dir string) error {
 	_, err := ReadManifest(dir)
@@ -54,7 +54,7 @@ func checkFolder(dir string) error {
 	}
 	hasBodies := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == bodiesDir })
 	for _, e := range entries {
-		if name := e.Name(); !OfFileSystem(name) && !leftOver.MatchString(name) && !(name == manifestFile && hasBodies) {
+		if name := e.Name(); !OfFileSystem(name) && !leftOver().MatchString(name) && !(name == manifestFile && hasBodies) {
 			return NotEmpty(dir, name)
 		}
 	}

@@ -299,7 +299,7 @@ func (t *taker) pruneStates() error {
 		return fmt.Errorf("list old state snapshots: %w", err)
 	}
 	for _, e := range list {
-		if name := e.Name(); strings.HasPrefix(name, statePrefix) && leftOver.MatchString(name) && name != t.report.State {
+		if name := e.Name(); strings.HasPrefix(name, statePrefix) && leftOver().MatchString(name) && name != t.report.State {
 			if err := durable.Remove(filepath.Join(t.dir, name)); err != nil {
 				return fmt.Errorf("remove an old state snapshot: %w", err)
 			}

@@ -2,8 +2,9 @@ package config
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Some settings, values and keys have a standard spelling that was added after their first release.
@@ -81,21 +82,21 @@ func (s spellings) original(word string) string {
 
 // valueWord matches one word of a value. It includes the "=" after a scanner's name, so that a
 // name is never mistaken for a value.
-var valueWord = regexp.MustCompile(`[^\s,=]+=?`)
+var valueWord = lazy.Regexp(`[^\s,=]+=?`)
 
 // StoredSpelling returns the name and value of a setting as every version understands them.
 // It leaves unknown names and invalid values as they are.
 func StoredSpelling(name, value string) (storedName, storedValue string) {
 	name = settingAliases.original(name)
 	if aliases := valueAliases[name]; aliases != nil {
-		value = valueWord.ReplaceAllStringFunc(strings.ToLower(value), aliases.original)
+		value = valueWord().ReplaceAllStringFunc(strings.ToLower(value), aliases.original)
 	}
 	return name, value
 }
 
 // StandardValue returns a stored value of the setting in its standard spelling.
 func (s Setting) StandardValue(stored string) string {
-	return valueWord.ReplaceAllStringFunc(stored, valueAliases[s.Name].standard)
+	return valueWord().ReplaceAllStringFunc(stored, valueAliases[s.Name].standard)
 }
 
 // StandardType returns the standard term for Type.

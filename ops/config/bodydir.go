@@ -9,13 +9,14 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
 var (
-	bodyDirLine = regexp.MustCompile(`(?m)^[ \t]*body_dir[ \t]*=[^\r\n]*`)
-	bodyDirHint = regexp.MustCompile(`(?m)^# ?body_dir =[^\r\n]*`)
-	dataDirLine = regexp.MustCompile(`(?m)^[ \t]*data_dir[ \t]*=[^\r\n]*`)
+	bodyDirLine = lazy.Regexp(`(?m)^[ \t]*body_dir[ \t]*=[^\r\n]*`)
+	bodyDirHint = lazy.Regexp(`(?m)^# ?body_dir =[^\r\n]*`)
+	dataDirLine = lazy.Regexp(`(?m)^[ \t]*data_dir[ \t]*=[^\r\n]*`)
 )
 
 // SetBodyDir changes body_dir in the file at path, and keeps the rest of the file, its owner and its
@@ -41,12 +42,12 @@ func withBodyDir(raw []byte, dir string) []byte {
 	if dir == "" {
 		line = "# " + line
 	}
-	for _, old := range []*regexp.Regexp{bodyDirLine, bodyDirHint} {
+	for _, old := range []*regexp.Regexp{bodyDirLine(), bodyDirHint()} {
 		if at := old.FindIndex(raw); at != nil {
 			return slices.Concat(raw[:at[0]], []byte(line), raw[at[1]:])
 		}
 	}
-	if at := dataDirLine.FindIndex(raw); at != nil {
+	if at := dataDirLine().FindIndex(raw); at != nil {
 		return slices.Concat(raw[:at[1]], []byte("\n"+line), raw[at[1]:])
 	}
 	return raw

@@ -1,11 +1,11 @@
 package config
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // The settings of findings, alerts and the weekly report.
@@ -40,11 +40,11 @@ func commas(list []string) string { return strings.Join(list, ", ") }
 
 var checkReaders = atMost[string](20)
 
-var findingName = regexp.MustCompile(`^[a-z-]+(\.[a-z-]+(:.+)?)?$`)
+var findingName = lazy.Regexp(`^[a-z-]+(\.[a-z-]+(:.+)?)?$`)
 
 func checkFindings(list []string) error {
 	for _, name := range list {
-		if !findingName.MatchString(name) {
+		if !findingName().MatchString(name) {
 			return i18n.Errorf(nil, "config.bad-finding", "%q is not a finding code: use a code that \"quorumail doctor\" shows, such as dns.ptr", name)
 		}
 	}

@@ -1,11 +1,11 @@
 package config
 
 import (
-	"regexp"
 	"time"
 	_ "time/tzdata" // A machine need not have the zones.
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // SiteTimeZone is where the site's people live, which need not be where its nodes stand.
@@ -14,7 +14,7 @@ var SiteTimeZone = newSetting("site.time_zone", "time zone", time.UTC, noRange,
 	parseZone, func(*time.Location) error { return nil }, (*time.Location).String)
 
 // zoneName leaves out names that mean something else on each machine, such as "Local" and "localtime", and those like "EST" that know no summer time.
-var zoneName = regexp.MustCompile(`^(UTC|[A-Z]\w+(/[A-Z][\w+-]+)+)$`)
+var zoneName = lazy.Regexp(`^(UTC|[A-Z]\w+(/[A-Z][\w+-]+)+)$`)
 
 // CheckTimeZone reports why a text is not a value for SiteTimeZone.
 func CheckTimeZone(s string) error {
@@ -29,7 +29,7 @@ func parseZone(s string) (*time.Location, error) {
 			return time.FixedZone(t.Format("-07:00"), offset), nil
 		}
 	}
-	if zoneName.MatchString(s) {
+	if zoneName().MatchString(s) {
 		if zone, err := time.LoadLocation(s); err == nil {
 			return zone, nil
 		}

@@ -3,11 +3,11 @@ package directory
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/route"
 	"github.com/quorumail/quorumail/store"
@@ -57,7 +57,7 @@ func RouteTable(records []*storepb.DomainRoute, open func(name string, sealed []
 // routeRule is a route as queue/route reads it. A port stands behind the last host and holds for all.
 func routeRule(r *storepb.DomainRoute) (route.Rule, error) {
 	rule := route.Rule{Domain: r.Domain, Kind: route.Kind(r.Kind), TLS: route.TLS(r.Tls), Host: r.Hosts, Username: r.Username, Text: r.Text, Split: r.SplitDelivery}
-	if m := portBehind.FindStringSubmatch(r.Hosts); m != nil {
+	if m := portBehind().FindStringSubmatch(r.Hosts); m != nil {
 		port, err := strconv.ParseUint(m[2], 10, 16)
 		if err != nil || port == 0 {
 			return rule, i18n.Errorf(nil, "directory.route-port", "invalid port %q: use a number from 1 to 65535", m[2])
@@ -68,10 +68,10 @@ func routeRule(r *storepb.DomainRoute) (route.Rule, error) {
 }
 
 // portBehind tells a port from the end of an IPv6 address, which stands in brackets when a port follows.
-var portBehind = regexp.MustCompile(`^(.*(?:\]|[^\]:,][^\]:]*)):([0-9]+)$`)
+var portBehind = lazy.Regexp(`^(.*(?:\]|[^\]:,][^\]:]*)):([0-9]+)$`)
 
 // replyCodes are what the text of a refusal must not begin with: the codes of the reply are this system's.
-var replyCodes = regexp.MustCompile(`^[245][0-9]{2}[ -]|^[245]\.[0-9]`)
+var replyCodes = lazy.Regexp(`^[245][0-9]{2}[ -]|^[245]\.[0-9]`)
 
 // SetRoute makes a domain's route, in place of one that it has. store.ErrInvalid with queue/route's reason.
 func (d *Directory) SetRoute(ctx context.Context, spec RouteSpec, who string) error {
@@ -112,7 +112,7 @@ func checkRoute(r *storepb.DomainRoute, password string) error {
 		return i18n.Errorf(nil, "directory.route-login", "authentication requires both a user name and a password")
 	case rule.Kind == route.Smarthost && rule.Host == "":
 		return i18n.Errorf(nil, "directory.route-host", "a relay host route requires a host, such as mail.isp.test:587")
-	case rule.Kind != route.Reject && r.Text != "", rule.Kind == route.Reject && replyCodes.MatchString(r.Text):
+	case rule.Kind != route.Reject && r.Text != "", rule.Kind == route.Reject && replyCodes().MatchString(r.Text):
 		return i18n.Errorf(nil, "directory.route-text",
 			`a reply text is allowed only for "reject" routes and must not begin with a status code: 550 5.7.1 is added automatically`)
 	}

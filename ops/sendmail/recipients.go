@@ -2,21 +2,21 @@ package sendmail
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
 // structured matches an address list in which a space need not separate two addresses.
-var structured = regexp.MustCompile(`[<"(:]|\s@|@\s`)
+var structured = lazy.Regexp(`[<"(:]|\s@|@\s`)
 
 // argumentList returns a recipient argument as an address list. As in Postfix, spaces separate plain
 // addresses. The header parser would take "root" in "root an@example.org" for a display name.
 func argumentList(arg string) maildrop.Field {
-	if !structured.MatchString(arg) {
+	if !structured().MatchString(arg) {
 		arg = strings.Join(strings.Fields(arg), ",")
 	}
 	return maildrop.Field{Value: arg}

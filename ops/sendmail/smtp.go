@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/ops/internal/applications/maildrop"
 )
@@ -23,7 +23,7 @@ type session struct {
 }
 
 // pathPattern matches the argument of MAIL and RCPT, with or without angle brackets.
-var pathPattern = regexp.MustCompile(`^(?i:(FROM|TO)): *(?:<((?:"(?:\\.|[^"\\])*"|[^">])*)>|([^<\s]+))(?: .*)?$`)
+var pathPattern = lazy.Regexp(`^(?i:(FROM|TO)): *(?:<((?:"(?:\\.|[^"\\])*"|[^">])*)>|([^<\s]+))(?: .*)?$`)
 
 func serveSMTP(in io.Reader, out io.Writer, s maildrop.Spool, defaults maildrop.Envelope) error {
 	c := &session{bufio.NewReader(in), out, s, defaults}
@@ -84,7 +84,7 @@ func (c *session) command(line string) (reply string, err error) {
 }
 
 func parsePath(keyword, arg string) (address string, ok bool) {
-	match := pathPattern.FindStringSubmatch(arg)
+	match := pathPattern().FindStringSubmatch(arg)
 	if match == nil || !strings.EqualFold(match[1], keyword) {
 		return "", false
 	}

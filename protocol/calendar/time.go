@@ -2,10 +2,11 @@ package calendar
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // UTC is the Zone of a time that is written with a final Z.
@@ -117,11 +118,11 @@ type Duration struct {
 	Exact time.Duration
 }
 
-var durationSyntax = regexp.MustCompile(`^([+-]?)P(?:(\d{1,5})W)?(?:(\d{1,6})D)?(?:T(?:(\d{1,6})H)?(?:(\d{1,7})M)?(?:(\d{1,9})S)?)?$`)
+var durationSyntax = lazy.Regexp(`^([+-]?)P(?:(\d{1,5})W)?(?:(\d{1,6})D)?(?:T(?:(\d{1,6})H)?(?:(\d{1,7})M)?(?:(\d{1,9})S)?)?$`)
 
 // ParseDuration reads a DURATION value.
 func ParseDuration(value string) (Duration, error) {
-	m := durationSyntax.FindStringSubmatch(strings.ToUpper(strings.TrimSpace(value)))
+	m := durationSyntax().FindStringSubmatch(strings.ToUpper(strings.TrimSpace(value)))
 	if m == nil {
 		return Duration{}, fmt.Errorf("%w: %.40q is not a valid duration", ErrSyntax, value)
 	}

@@ -2,9 +2,10 @@ package dav
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // State is what the conditions of a request are compared with.
@@ -46,8 +47,8 @@ func (s State) isListed(field, weakPrefix string) bool {
 const ifCondition = `\s*((?i:not))?\s*(?:<[^>]*>|\[([^\]]*)\])`
 
 var (
-	ifList       = regexp.MustCompile(`^\s*(?:<([^>]*)>)?\s*\(((?:` + ifCondition + `)+)\s*\)\s*`)
-	ifConditions = regexp.MustCompile(ifCondition)
+	ifList       = lazy.Regexp(`^\s*(?:<([^>]*)>)?\s*\(((?:` + ifCondition + `)+)\s*\)\s*`)
+	ifConditions = lazy.Regexp(ifCondition)
 )
 
 // ifHolds evaluates the If header field. There are no locks, so no state token matches. Neither does
@@ -55,7 +56,7 @@ var (
 func ifHolds(r *http.Request, s State) (holds bool, err error) {
 	field, etag := r.Header.Get("If"), s.ETag
 	for holds = field == ""; field != ""; {
-		list := ifList.FindStringSubmatch(field)
+		list := ifList().FindStringSubmatch(field)
 		if list == nil {
 			return false, BadRequest("the If header field is malformed")
 		}
@@ -66,7 +67,7 @@ func ifHolds(r *http.Request, s State) (holds bool, err error) {
 				etag = s.ETag
 			}
 		}
-		holds = holds || !slices.ContainsFunc(ifConditions.FindAllStringSubmatch(list[2], -1), func(c []string) bool {
+		holds = holds || !slices.ContainsFunc(ifConditions().FindAllStringSubmatch(list[2], -1), func(c []string) bool {
 			return (etag != "" && c[2] == etag) == (c[1] != "")
 		})
 	}

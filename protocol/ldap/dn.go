@@ -1,10 +1,11 @@
 package ldap
 
 import (
-	"regexp"
 	"strings"
 
 	goldap "github.com/go-ldap/ldap/v3"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // DN is a distinguished name, the entry's own part first. The root's is empty.
@@ -16,16 +17,16 @@ type RDN struct{ Type, Value string }
 const maxDNBytes = 2048
 
 var (
-	attributeType = regexp.MustCompile(`^[A-Za-z0-9.-]+$`)
+	attributeType = lazy.Regexp(`^[A-Za-z0-9.-]+$`)
 	// encodedValue finds values in BER (RFC 4514 §2.4), which would be decoded without our limits.
-	encodedValue = regexp.MustCompile(`(^|[,;+])[^=]*=\s*#`)
+	encodedValue = lazy.Regexp(`(^|[,;+])[^=]*=\s*#`)
 )
 
 // ParseDN reads a name (RFC 4514 §3), with blanks around its separators or without. Parts with several values, and values in BER, are refused: no entry of
 // ours has them. Errors are a *Result.
 func ParseDN(s string) (DN, error) {
 	invalid := Refuse(InvalidDNSyntax, "%.100q is not a valid DN, such as dc=example,dc=org", s)
-	if len(s) > maxDNBytes || encodedValue.MatchString(s) {
+	if len(s) > maxDNBytes || encodedValue().MatchString(s) {
 		return nil, invalid
 	}
 	parsed, err := goldap.ParseDN(s)
@@ -34,7 +35,7 @@ func ParseDN(s string) (DN, error) {
 	}
 	var dn DN
 	for _, rdn := range parsed.RDNs {
-		if len(rdn.Attributes) != 1 || !attributeType.MatchString(rdn.Attributes[0].Type) {
+		if len(rdn.Attributes) != 1 || !attributeType().MatchString(rdn.Attributes[0].Type) {
 			return nil, invalid
 		}
 		dn = append(dn, RDN{strings.ToLower(rdn.Attributes[0].Type), rdn.Attributes[0].Value})

@@ -3,7 +3,6 @@ package mdn
 import (
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -53,7 +52,7 @@ func (r *Report) textFields() []textField {
 		{"Final-Recipient", &r.FinalRecipient}, {"Original-Message-ID", &r.OriginalMessageID}}
 }
 
-var dispositionSyntax = regexp.MustCompile(`^([a-z-]+)\s*/\s*([a-z-]+)\s*;\s*([a-z]+)`)
+var dispositionSyntax = lazy.Regexp(`^([a-z-]+)\s*/\s*([a-z-]+)\s*;\s*([a-z]+)`)
 
 func parseReport(h mime.Header) (*Report, error) {
 	r := &Report{}
@@ -66,7 +65,7 @@ func parseReport(h mime.Header) (*Report, error) {
 		case strings.EqualFold(f.Name, "Error"):
 			r.Errors = append(r.Errors, value)
 		case strings.EqualFold(f.Name, "Disposition"):
-			if match := dispositionSyntax.FindStringSubmatch(strings.ToLower(value)); match != nil {
+			if match := dispositionSyntax().FindStringSubmatch(strings.ToLower(value)); match != nil {
 				r.Disposition = Disposition{match[1], match[2], match[3]}
 			}
 		case f.Name != "":

@@ -2,12 +2,12 @@ package sieve
 
 import (
 	"net/mail"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -85,12 +85,12 @@ func (r *run) addressParts(n *node, list string) (texts []string) {
 }
 
 // spacedDomain finds blanks that RFC 5322 §3.4.1 allows and net/mail does not.
-var spacedDomain = regexp.MustCompile(` *@ *([^@" >]+) *(>?) *$`)
+var spacedDomain = lazy.Regexp(` *@ *([^@" >]+) *(>?) *$`)
 
 // parseAddress reads one address to or from which mail is to be sent (RFC 5228 §2.4.2.3), and returns it without its name.
 func parseAddress(s string) (string, error) {
 	if len(s) <= maxSubjectBytes && !strings.ContainsFunc(s, unicode.IsControl) {
-		if named, err := mail.ParseAddress(spacedDomain.ReplaceAllString(s, "@$1$2")); err == nil {
+		if named, err := mail.ParseAddress(spacedDomain().ReplaceAllString(s, "@$1$2")); err == nil {
 			at := strings.LastIndexByte(named.Address, '@')
 			address := smtp.Quote(named.Address[:at]) + named.Address[at:]
 			if _, err := smtp.ParseAddress(address); err == nil {

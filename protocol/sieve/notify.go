@@ -3,12 +3,12 @@ package sieve
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // RFC 5435 §3. The one method is mailto, which has no options (RFC 5436 §2.5).
@@ -24,21 +24,21 @@ var notifyCommand = &definition{
 }
 
 var (
-	uriScheme    = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*:`)
-	notifyOption = regexp.MustCompile(`^[A-Za-z0-9][\w.-]*=[^\x00\r\n]*$`) // RFC 5435 §3.5
-	mailtoField  = regexp.MustCompile(`^[\w%.~!$'()*+,;@-]+=`)             // RFC 6068 §2
+	uriScheme    = lazy.Regexp(`^[A-Za-z][A-Za-z0-9+.-]*:`)
+	notifyOption = lazy.Regexp(`^[A-Za-z0-9][\w.-]*=[^\x00\r\n]*$`) // RFC 5435 §3.5
+	mailtoField  = lazy.Regexp(`^[\w%.~!$'()*+,;@-]+=`)             // RFC 6068 §2
 )
 
 // validURI lets other methods pass: they fail only when they are reached, so that a script can ask first (RFC 5435 §3.2).
 func validURI(uri string) error {
-	if scheme := uriScheme.FindString(uri); scheme != "" && !strings.EqualFold(scheme, "mailto:") {
+	if scheme := uriScheme().FindString(uri); scheme != "" && !strings.EqualFold(scheme, "mailto:") {
 		return nil
 	}
 	return readableBy(parseMailto)(uri)
 }
 
 func validOption(option string) error {
-	if !notifyOption.MatchString(option) {
+	if !notifyOption().MatchString(option) {
 		return i18n.Errorf(nil, "sieve.invalid-option", `%.100q is not of the form "name=value"`, option)
 	}
 	return nil
@@ -94,7 +94,7 @@ func parseMailto(uri string) (*Notice, error) {
 	notice := &Notice{}
 	to, query, _ := strings.Cut(rest, "?")
 	for _, pair := range append([]string{"to=" + to}, strings.SplitN(query, "&", 100)...) {
-		if pair != "" && !mailtoField.MatchString(pair) {
+		if pair != "" && !mailtoField().MatchString(pair) {
 			return nil, i18n.Errorf(nil, "sieve.invalid-option", `%.100q is not of the form "name=value"`, pair)
 		}
 		name, escaped, _ := strings.Cut(pair, "=")

@@ -1,7 +1,6 @@
 package sieve
 
 import (
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -49,21 +48,21 @@ func parse(source string) (commands []parser.Cmd, ruleNames map[int]string, faul
 // grammarReason puts an error of the library's parser into plain words. The parser
 // composes its errors from phrases, so these are translated one by one.
 func grammarReason(err error) i18n.Message {
-	text := parserValue.ReplaceAllString(parserPrefix.ReplaceAllString(err.Error(), ""), "$1()")
+	text := parserValue().ReplaceAllString(parserPrefix().ReplaceAllString(err.Error(), ""), "$1()")
 	text = plainWords.Replace(text)
 	var parts []i18n.Message
 	end := 0
-	for _, at := range parserPhrase.FindAllStringIndex(text, -1) {
+	for _, at := range parserPhrase().FindAllStringIndex(text, -1) {
 		parts, end = append(parts, i18n.Literal(text[end:at[0]]), term(text[at[0]:at[1]])), at[1]
 	}
 	return i18n.Join("", append(parts, i18n.Literal(text[end:]))...)
 }
 
 var (
-	parserValue  = regexp.MustCompile(`(?s)(String|Number)\(.*`)
+	parserValue  = lazy.Regexp(`(?s)(String|Number)\(.*`)
 	lineFeeds    = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-	parserPrefix = regexp.MustCompile(`^(\d+:\d+: )?(reading (command|arguments): )?`)
-	parserPhrase = regexp.MustCompile(`\b((block )?nesting limit exceeded|in a (test|string) list|unexpected token|the end of the (script|list)|list end|` +
+	parserPrefix = lazy.Regexp(`^(\d+:\d+: )?(reading (command|arguments): )?`)
+	parserPhrase = lazy.Regexp(`\b((block )?nesting limit exceeded|in a (test|string) list|unexpected token|the end of the (script|list)|list end|` +
 		`expected|got|or|is out of range|a command|a name|semicolon|comma|block|string|number)\b`)
 	plainWords = strings.NewReplacer(
 		"semicolon or arguments or block.", `";" or "{",`, "semicolon or arguments or block", `";" or "{"`, "an identifier or closing brace", "a command",
@@ -72,7 +71,7 @@ var (
 		"Comma()", `","`, "Semicolon()", `";"`, "Colon()", `":"`, "String()", "string", "Number()", "number")
 
 	// notable finds strings, comments, and what the lexer would refuse. The first group of each that needs an end is empty if it has none.
-	notable = regexp.MustCompile(`"(?s:[^"\\]|\\.)*("|\z)|/\*(?s:.*?)(\*/|\z)|(?i:\btext:)[ \t]*(?:#.*)?\n(?:.*\n)*?(\.\n|\z)|#.*` +
+	notable = lazy.Regexp(`"(?s:[^"\\]|\\.)*("|\z)|/\*(?s:.*?)(\*/|\z)|(?i:\btext:)[ \t]*(?:#.*)?\n(?:.*\n)*?(\.\n|\z)|#.*` +
 		`|(?i:\btext:)|\b\d{19,}|\b_|[^\w \t\n\[\]{}(),:;]`)
 	unclosed = []i18n.Message{
 		i18n.New("sieve.unclosed-string", "this string has no closing quote"),
@@ -88,7 +87,7 @@ func prepare(source string) (prepared string, ruleNames map[int]string, fault *E
 	var out strings.Builder
 	ruleNames = map[int]string{}
 	for line := 1; ; {
-		at := notable.FindStringSubmatchIndex(source)
+		at := notable().FindStringSubmatchIndex(source)
 		if at == nil {
 			return out.String() + source, ruleNames, nil
 		}

@@ -2,11 +2,11 @@ package sieve
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Reason says what is wrong with a script. As an error it is English; In returns it in any
@@ -56,13 +56,13 @@ func shortLine(s string) string { return oneLine(clip(s, 400)) }
 
 var (
 	bracketNames = strings.NewReplacer("]", "bracket", ")", "parenthesis")
-	notInCode    = regexp.MustCompile(`[^a-z0-9]+`)
+	notInCode    = lazy.Regexp(`[^a-z0-9]+`)
 )
 
 // term translates the name of a parameter or type, or a phrase from a library's error. Keywords
 // of Sieve, such as ":copy", have no translation.
 func term[S ~string](english S) i18n.Message {
-	name := notInCode.ReplaceAllString(bracketNames.Replace(strings.ToLower(string(english))), "-")
+	name := notInCode().ReplaceAllString(bracketNames.Replace(strings.ToLower(string(english))), "-")
 	return i18n.ByCode("sieve-term."+name, string(english))
 }
 

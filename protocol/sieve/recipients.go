@@ -29,7 +29,7 @@ type constants map[string][]string
 func (c constants) collect(nodes []*node) {
 	for _, n := range nodes {
 		value := "*"
-		if n.def == setCommand && n.fault == nil && !reference.MatchString(n.text("the value")) {
+		if n.def == setCommand && n.fault == nil && !reference().MatchString(n.text("the value")) {
 			value = modified(n, n.text("the value"))
 		}
 		// "the names" are those of the command global: other scripts can assign to them.
@@ -52,13 +52,13 @@ func (c constants) values(name string) []string {
 
 func (c constants) expand(destination string) []string {
 	texts, end := []string{""}, 0
-	for _, at := range reference.FindAllStringIndex(destination, -1) {
+	for _, at := range reference().FindAllStringIndex(destination, -1) {
 		values := c.values(destination[at[0]+2 : at[1]-1])
 		var longer []string
 		for _, text := range texts {
 			for _, value := range values {
 				if longer = append(longer, text+destination[end:at[0]]+value); len(longer) > maxExpansions || len(text) > maxValueBytes {
-					return []string{reference.ReplaceAllString(destination, "*")}
+					return []string{reference().ReplaceAllString(destination, "*")}
 				}
 			}
 		}

@@ -4,13 +4,13 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Quote writes a text as a string of Sieve (RFC 5228 §2.4.2). In a script that requires "variables" or "encoded-character", "${" keeps its meaning.
@@ -18,11 +18,11 @@ func Quote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\x00", "", "\r\n", "\r\n", "\r", "\r\n", "\n", "\r\n").Replace(s) + `"`
 }
 
-var encodedCharacters = regexp.MustCompile(`(?i)\$\{(hex|unicode):\s*[0-9a-f][0-9a-f\s]*\}`)
+var encodedCharacters = lazy.Regexp(`(?i)\$\{(hex|unicode):\s*[0-9a-f][0-9a-f\s]*\}`)
 
 // decodeCharacters replaces "${hex:40}" and "${unicode:1EA1}" (RFC 5228 §2.4.2.4).
 func decodeCharacters(s string) (decoded string, err error) {
-	decoded = encodedCharacters.ReplaceAllStringFunc(s, func(sequence string) string {
+	decoded = encodedCharacters().ReplaceAllStringFunc(s, func(sequence string) string {
 		kind, numbers, _ := strings.Cut(sequence[2:len(sequence)-1], ":")
 		var out []byte
 		for digits := range strings.FieldsSeq(numbers) {

@@ -15,7 +15,7 @@ import (
 // RFC 5229 §3
 var (
 	identifier = lazy.Regexp(`^[A-Za-z_]\w{0,127}$`)
-	reference  = regexp.MustCompile(`\$\{(?:\d+|[A-Za-z_]\w*(?:\.\w+)*)\}`)
+	reference  = lazy.Regexp(`\$\{(?:\d+|[A-Za-z_]\w*(?:\.\w+)*)\}`)
 )
 
 func validIdentifier(name string) error {
@@ -25,10 +25,12 @@ func validIdentifier(name string) error {
 	return nil
 }
 
-func (c *compiler) varies(s string) bool { return c.required["variables"] && reference.MatchString(s) }
+func (c *compiler) varies(s string) bool {
+	return c.required["variables"] && reference().MatchString(s)
+}
 
 func (c *compiler) checkReferences(s string) error {
-	for _, ref := range reference.FindAllString(s, -1) {
+	for _, ref := range reference().FindAllString(s, -1) {
 		if _, err := c.checkNamespace(ref[2 : len(ref)-1]); err != nil {
 			return err
 		}
@@ -74,7 +76,7 @@ func (r *run) expanded(n *node) *node {
 			if !r.spend(len(s), 5*workPerByte) {
 				return n
 			}
-			if a.texts[j] = reference.ReplaceAllStringFunc(s, replace); a.valid != nil {
+			if a.texts[j] = reference().ReplaceAllStringFunc(s, replace); a.valid != nil {
 				if err := a.valid(a.texts[j]); err != nil {
 					r.fail(i18n.FromError(err))
 				}

@@ -1,7 +1,6 @@
 package textfile
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -11,6 +10,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -53,20 +53,20 @@ func (l Legacy) Decode(raw []byte) string {
 	case VNI:
 		return norm.NFC.String(decodeVNI(raw))
 	case TCVN3:
-		return wordForm.ReplaceAllStringFunc(norm.NFC.String(mime.DecodeCharset("tcvn", raw)), restoreCapitals)
+		return wordForm().ReplaceAllStringFunc(norm.NFC.String(mime.DecodeCharset("tcvn", raw)), restoreCapitals)
 	}
 	return norm.NFC.String(mime.DecodeCharset(string(l), raw))
 }
 
 var (
-	wordForm    = regexp.MustCompile(`\pL+`)
-	twoCapitals = regexp.MustCompile(`\p{Lu}.*\p{Lu}`)
+	wordForm    = lazy.Regexp(`\pL+`)
+	twoCapitals = lazy.Regexp(`\p{Lu}.*\p{Lu}`)
 )
 
 // restoreCapitals corrects words such as "NGUYễN". TCVN3 has no capitals with tones: a second font
 // shows the small letters as capitals.
 func restoreCapitals(word string) string {
-	if strings.ContainsFunc(word, func(r rune) bool { return r < utf8.RuneSelf && unicode.IsLower(r) }) || !twoCapitals.MatchString(word) {
+	if strings.ContainsFunc(word, func(r rune) bool { return r < utf8.RuneSelf && unicode.IsLower(r) }) || !twoCapitals().MatchString(word) {
 		return word
 	}
 	return strings.ToUpper(word)
@@ -171,7 +171,7 @@ type Repair struct {
 // fieldSeparators end a cell of CSV, or a field of a similar file. A field is in a single font.
 const fieldSeparators = "\t\r\n,;|:\""
 
-var fieldForm = regexp.MustCompile("[^" + fieldSeparators + "]+")
+var fieldForm = lazy.Regexp("[^" + fieldSeparators + "]+")
 
 // DetectRepair returns the repair that a UTF-8 text needs. If from is not "", it is the character
 // set; otherwise an *Error says that the character set remains in doubt.
@@ -197,7 +197,7 @@ func (r Repair) Apply(text string) string {
 	if r.From == "" {
 		return text
 	}
-	return fieldForm.ReplaceAllStringFunc(text, func(field string) string {
+	return fieldForm().ReplaceAllStringFunc(text, func(field string) string {
 		raw, ok := westernBytes(field)
 		if !ok {
 			return field

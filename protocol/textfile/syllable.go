@@ -1,12 +1,13 @@
 package textfile
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Vietnamese has few possible syllables, so a word that was decoded with the wrong character set is
@@ -19,7 +20,7 @@ const (
 
 // syllableForm matches a lower-case syllable without its tone: an onset, and then an open rhyme or
 // a vowel with a final consonant.
-var syllableForm = regexp.MustCompile(`^(?:ngh?|[cgknpt]h|tr|gi|qu|[bcdđghklmnprstvx])?` +
+var syllableForm = lazy.Regexp(`^(?:ngh?|[cgknpt]h|tr|gi|qu|[bcdđghklmnprstvx])?` +
 	`(?:a[iouy]?|â[uy]|eo?|êu?|i[au]?|iêu|oa[ioy]?|oeo?|[oôơ]i?|u[aêiơ]?|uây|uôi|uy[au]?|ư[aiu]?|ươ[iu]|y|yêu|` +
 	`(?:[aăâeêioôơuưy]|[iy]ê|o[aăeo]|u[âêôy]|uyê|ươ)(?:ch|ng|nh|[cmnpt]))$`)
 
@@ -55,7 +56,7 @@ func grade(word string) int {
 		}
 		return r
 	}, norm.NFD.String(word)))
-	if len(tones) > 1 || !syllableForm.MatchString(bare) || strings.ContainsFunc(word, unicode.IsMark) {
+	if len(tones) > 1 || !syllableForm().MatchString(bare) || strings.ContainsFunc(word, unicode.IsMark) {
 		return notSyllable
 	}
 	// A syllable that ends in a stop has the acute or the dot below.

@@ -67,12 +67,14 @@ var headings = []struct {
 func heading(pattern string) func() *regexp.Regexp { return lazy.Regexp(`^(?:` + pattern + `)$`) }
 
 var (
-	punctuation = regexp.MustCompile(`[^a-z0-9]`)
+	punctuation = lazy.Regexp(`[^a-z0-9]`)
 	// repeated matches columns that only repeat others, or hold a program's defaults.
 	repeated = heading(`email\d?type|address\d+formatted|website\d+(?:label|type)|fileas|initials|priority|private|sensitivity|gender|stt`)
 )
 
-func squeeze(heading string) string { return punctuation.ReplaceAllString(mime.FoldText(heading), "") }
+func squeeze(heading string) string {
+	return punctuation().ReplaceAllString(mime.FoldText(heading), "")
+}
 
 // columnsOf interprets a row of headings, and counts those that identify a contact.
 func columnsOf(row []string) (columns []column, identifying int) {

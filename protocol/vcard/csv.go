@@ -4,7 +4,6 @@ import (
 	"encoding/csv"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 const (
@@ -146,8 +146,8 @@ func findHeadings(text string) (best *rowReader, columns []column) {
 
 var (
 	// Google separates several values in a cell by ":::".
-	phoneSeparator = regexp.MustCompile(`\s*(?::::|\n)\s*`)
-	groupSeparator = regexp.MustCompile(`\s*(?::::|;)\s*`)
+	phoneSeparator = lazy.Regexp(`\s*(?::::|\n)\s*`)
+	groupSeparator = lazy.Regexp(`\s*(?::::|;)\s*`)
 )
 
 // unsetDate is what Outlook writes for a missing date.
@@ -170,7 +170,7 @@ func rowProperties(row []string, columns []column, dates *input.PastDates) (prop
 		if i < len(columns) {
 			c = columns[i]
 		}
-		switch cell = strings.TrimSpace(guardedFormula.ReplaceAllString(cell, "$1")); {
+		switch cell = strings.TrimSpace(guardedFormula().ReplaceAllString(cell, "$1")); {
 		case cell == "" || c.ignored || cell == unsetDate:
 		case c.name == "NOTE":
 			note = slices.Insert(note, 0, cell)
@@ -220,7 +220,7 @@ func (g *cells) properties(dates *input.PastDates) (list []property, w *Warning)
 	case "N", "ORG", "ADR":
 		values[0] = joinFields(";", g.fields[:]...)
 	case "CATEGORIES":
-		values[0] = joinFields(",", groupSeparator.Split(g.fields[0], maxFields)...)
+		values[0] = joinFields(",", groupSeparator().Split(g.fields[0], maxFields)...)
 	case "EMAIL":
 		if dates == nil {
 			values = g.literalEmails()
@@ -228,7 +228,7 @@ func (g *cells) properties(dates *input.PastDates) (list []property, w *Warning)
 			values, w = g.emails()
 		}
 	case "TEL", "URL":
-		values = phoneSeparator.Split(g.fields[0], maxFields)
+		values = phoneSeparator().Split(g.fields[0], maxFields)
 	case "BDAY":
 		if dates == nil {
 			values[0] = g.literalBirthday()

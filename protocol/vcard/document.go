@@ -2,10 +2,11 @@ package vcard
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // The versions of vCard that a Document can be encoded in.
@@ -36,7 +37,7 @@ func Parse(raw []byte) (*Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	if d == nil || !beginsVCard.Match(raw) {
+	if d == nil || !beginsVCard().Match(raw) {
 		return nil, &Problem{Code: "format"}
 	}
 	d.version = d.first("VERSION").text()
@@ -114,7 +115,7 @@ func IsPlainText(raw []byte) bool { return utf8.Valid(raw) && !bytes.ContainsFun
 
 const uuidPrefix = "urn:uuid:"
 
-var uuidSyntax = regexp.MustCompile(`^(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+var uuidSyntax = lazy.Regexp(`^(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
 // BareUID returns a UID without the prefix "urn:uuid:".
 func BareUID(uid string) string {
@@ -127,13 +128,13 @@ func BareUID(uid string) string {
 // UIDKey returns the same string for all spellings of a UID. Clients add and remove the prefix
 // "urn:uuid:", and change the case of a UUID.
 func UIDKey(uid string) string {
-	if uid = BareUID(uid); uuidSyntax.MatchString(uid) {
+	if uid = BareUID(uid); uuidSyntax().MatchString(uid) {
 		return strings.ToLower(uid)
 	}
 	return uid
 }
 
-var endsVCard = regexp.MustCompile(`(?i)[\r\n]END: ?VCARD[ \t]*(?:\r*\n|\r|$)`)
+var endsVCard = lazy.Regexp(`(?i)[\r\n]END: ?VCARD[ \t]*(?:\r*\n|\r|$)`)
 
 // Split cuts a file into vCards for Parse. The cards of a vCard file keep their bytes, and the rows
 // of a CSV file are converted. Its error is a *Problem.
@@ -144,7 +145,7 @@ func Split(raw []byte) (cards [][]byte, err error) {
 
 // SplitWithWarnings is Split, and also returns what was not understood.
 func SplitWithWarnings(raw []byte) (cards [][]byte, warnings []Warning, err error) {
-	isVCard := func() bool { return beginsVCard.Match(raw[:min(len(raw), 4096)]) }
+	isVCard := func() bool { return beginsVCard().Match(raw[:min(len(raw), 4096)]) }
 	if !isVCard() {
 		if raw, err = decodeText(raw); err != nil {
 			return nil, nil, err
@@ -155,7 +156,7 @@ func SplitWithWarnings(raw []byte) (cards [][]byte, warnings []Warning, err erro
 	}
 	warnings = birthdayWarnings(raw)
 	for {
-		begin := beginsVCard.FindIndex(raw)
+		begin := beginsVCard().FindIndex(raw)
 		if begin == nil {
 			return cards, warnings, nil
 		}
@@ -164,7 +165,7 @@ func SplitWithWarnings(raw []byte) (cards [][]byte, warnings []Warning, err erro
 		}
 		raw = bytes.TrimLeft(raw[begin[0]:], "\r\n\t \uFEFF")
 		n := len(raw) // Parse reports a card without an end
-		if end := endsVCard.FindIndex(raw); end != nil {
+		if end := endsVCard().FindIndex(raw); end != nil {
 			n = end[1]
 		}
 		cards, raw = append(cards, raw[:n]), raw[n:]

@@ -148,7 +148,7 @@ func fromJCard(jCard []any) (p property, ok bool) {
 	} else if isText && valueType == "uri" {
 		p.value = uriEscaper.Replace(text)
 	}
-	return p, validName.MatchString(name) && !slices.Contains([]string{"BEGIN", "END", "VERSION"}, p.name)
+	return p, validName().MatchString(name) && !slices.Contains([]string{"BEGIN", "END", "VERSION"}, p.name)
 }
 
 // jCardValue encodes a value. separators has the separator for each level of nested lists.

@@ -3,11 +3,12 @@ package vcard
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // FromJSContact converts a card that was decoded from JSON, as RFC 9555 §3 describes. Values without
@@ -59,11 +60,11 @@ func writeCard(card object, allIDs bool) []property {
 	return w.withLabels()
 }
 
-var hasScheme = regexp.MustCompile(`^(?i:urn|mailto|tel|sips?|xmpp|https?):`)
+var hasScheme = lazy.Regexp(`^(?i:urn|mailto|tel|sips?|xmpp|https?):`)
 
 // memberURI returns a uid as the URI that MEMBER requires (RFC 6350 §6.6.5).
 func memberURI(uid string) string {
-	if hasScheme.MatchString(uid) {
+	if hasScheme().MatchString(uid) {
 		return uid
 	}
 	return uuidPrefix + uid
@@ -149,7 +150,7 @@ func (p property) addUsage(entry object) {
 			p.addType(strings.ToUpper(name))
 		}
 	}
-	if p.name == "TEL" && hasScheme.MatchString(p.value) {
+	if p.name == "TEL" && hasScheme().MatchString(p.value) {
 		p.params["value"] = []string{"uri"}
 	}
 	if pref := asInt(entry["pref"]); pref > 0 {
@@ -169,7 +170,7 @@ func (w *cardWriter) withLabels() (all []property) {
 			all = append(all, p)
 			continue
 		}
-		for !validName.MatchString(p.group) {
+		for !validName().MatchString(p.group) {
 			if n++; !used["item"+strconv.Itoa(n)] {
 				p.group = "item" + strconv.Itoa(n)
 			}

@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"encoding/hex"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -27,10 +27,10 @@ func (p property) has(param, value string) bool {
 
 var (
 	lineEnds      = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n", "\uFEFF", "")
-	namesCharset  = regexp.MustCompile(`(?i);CHARSET=`)
-	contentLine   = regexp.MustCompile(`^[ \t]*(?:([\w-]+)\.)?([\w-]+)((?:;(?:"[^"]*"|[^":])*)?):`)
-	parameter     = regexp.MustCompile(`;(?:([\w-]+)=)?((?:"[^"]*"|[^";])*)`)
-	encodedOctets = regexp.MustCompile(`(?:=[0-9A-Fa-f]{2})+`)
+	namesCharset  = lazy.Regexp(`(?i);CHARSET=`)
+	contentLine   = lazy.Regexp(`^[ \t]*(?:([\w-]+)\.)?([\w-]+)((?:;(?:"[^"]*"|[^":])*)?):`)
+	parameter     = lazy.Regexp(`;(?:([\w-]+)=)?((?:"[^"]*"|[^";])*)`)
+	encodedOctets = lazy.Regexp(`(?:=[0-9A-Fa-f]{2})+`)
 )
 
 // These limits are far beyond real cards. A group may have all contacts as its members.
@@ -44,7 +44,7 @@ const (
 func readVCards(raw []byte, add func([]property) error) (err error) {
 	text := lineEnds.Replace(string(raw))
 	// A line may be folded within a character.
-	if !namesCharset.Match(raw) && !utf8.ValidString(strings.NewReplacer("\n ", "", "\n\t", "").Replace(text)) {
+	if !namesCharset().Match(raw) && !utf8.ValidString(strings.NewReplacer("\n ", "", "\n\t", "").Replace(text)) {
 		if raw, err = decodeText(raw); err != nil {
 			return err
 		}
@@ -92,7 +92,7 @@ func cutProperty(text string) (p property, rest string) {
 		}
 		rest = after
 	}
-	m := contentLine.FindSubmatch(line[:min(len(line), maxParameterBytes)])
+	m := contentLine().FindSubmatch(line[:min(len(line), maxParameterBytes)])
 	if m == nil {
 		return p, rest
 	}
@@ -104,7 +104,7 @@ func cutProperty(text string) (p property, rest string) {
 // parseParameters also takes the bare values of vCard 2.1, as in TEL;WORK;VOICE.
 func parseParameters(text string) map[string][]string {
 	params := map[string][]string{}
-	for _, m := range parameter.FindAllStringSubmatch(text, maxParameters) {
+	for _, m := range parameter().FindAllStringSubmatch(text, maxParameters) {
 		name, value := strings.ToLower(m[1]), strings.ToValidUTF8(strings.ReplaceAll(m[2], `"`, ""), "")
 		switch upper := strings.ToUpper(value); {
 		case name == "" && (upper == "QUOTED-PRINTABLE" || upper == "BASE64"):
@@ -121,7 +121,7 @@ func parseParameters(text string) map[string][]string {
 // decodeValue undoes the encodings of vCard 2.1, and removes their parameters.
 func (p *property) decodeValue(raw []byte) {
 	if p.has("encoding", "quoted-printable") {
-		raw = encodedOctets.ReplaceAllFunc(bytes.TrimSuffix(raw, []byte("=")), func(octets []byte) []byte {
+		raw = encodedOctets().ReplaceAllFunc(bytes.TrimSuffix(raw, []byte("=")), func(octets []byte) []byte {
 			decoded, _ := hex.DecodeString(strings.ReplaceAll(string(octets), "=", "")) // it has matched
 			return decoded
 		})
@@ -161,14 +161,14 @@ func joinFields(separator string, fields ...string) string {
 }
 
 var (
-	validName    = regexp.MustCompile(`^[\w-]+$`)
+	validName    = lazy.Regexp(`^[\w-]+$`)
 	noLineBreaks = strings.NewReplacer("\r", "", "\n", "")
 )
 
 // append writes the property in lines of at most 75 bytes (RFC 6350 §3.2).
 func (p property) append(b []byte) []byte {
 	line := p.name
-	if validName.MatchString(p.group) {
+	if validName().MatchString(p.group) {
 		line = p.group + "." + line
 	}
 	line = strings.ToValidUTF8(noLineBreaks.Replace(line+p.paramText()+":"+p.value), "")
@@ -187,7 +187,7 @@ func (p property) append(b []byte) []byte {
 func (p property) paramText() string {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(p.params)) {
-		if !validName.MatchString(name) {
+		if !validName().MatchString(name) {
 			continue
 		}
 		before := ";" + strings.ToUpper(name) + "="

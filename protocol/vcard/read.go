@@ -6,12 +6,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/google/uuid"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/textfile"
 )
 
@@ -64,11 +64,11 @@ func (f *File) count(text string) bool {
 	return f.textBytes <= f.maxTextBytes
 }
 
-var beginsVCard = regexp.MustCompile(`(?i)(?:^|[\r\n])(?:\x{FEFF})?[ \t]*BEGIN: ?VCARD`)
+var beginsVCard = lazy.Regexp(`(?i)(?:^|[\r\n])(?:\x{FEFF})?[ \t]*BEGIN: ?VCARD`)
 
 // Read reads a file in any common encoding. Its error is a *Problem.
 func Read(raw []byte) (*File, error) {
-	isVCard := func() bool { return beginsVCard.Match(raw[:min(len(raw), 4096)]) }
+	isVCard := func() bool { return beginsVCard().Match(raw[:min(len(raw), 4096)]) }
 	var err error
 	if !isVCard() { // a vCard in single bytes may name the charset of each line
 		if raw, err = decodeText(raw); err != nil {

@@ -3,11 +3,12 @@ package vcard
 import (
 	"encoding/base64"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // The values of TYPE, and the JSContact contexts and phone features that they stand for.
@@ -17,7 +18,7 @@ var (
 )
 
 // builtInGroups are categories that Google gives to all or to many contacts.
-var builtInGroups = regexp.MustCompile(`(?i)^(\* .*|myContacts|starred|)$`)
+var builtInGroups = lazy.Regexp(`(?i)^(\* .*|myContacts|starred|)$`)
 
 // labelsOf returns the label of each group of properties.
 func labelsOf(properties []property) map[string]string {
@@ -97,7 +98,7 @@ func (c *Card) take(p property, e *Entry) bool {
 	case "MEMBER", "X-ADDRESSBOOKSERVER-MEMBER":
 		addTo(&c.Members, text)
 	case "CATEGORIES":
-		c.Groups = append(c.Groups, slices.DeleteFunc(p.fields(','), builtInGroups.MatchString)...)
+		c.Groups = append(c.Groups, slices.DeleteFunc(p.fields(','), builtInGroups().MatchString)...)
 	case "FN":
 		c.Name.Full = text
 	case "N":

@@ -4,9 +4,10 @@ import (
 	"encoding/base64"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // This file converts single properties between vCard 3.0 and 4.0 (RFC 6350 Appendix A). A property
@@ -24,12 +25,12 @@ var binaryTypes = map[string]string{"PHOTO": "image", "LOGO": "image", "SOUND": 
 var (
 	// uriEscaper leaves commas and semicolons alone, which clients do not unescape in a URI.
 	uriEscaper = strings.NewReplacer(`\`, `\\`, "\r\n", `\n`, "\n", `\n`, "\r", `\n`)
-	fullDate   = regexp.MustCompile(`^(\d{4})-?(\d\d)-?(\d\d)$`)
-	dayOfYear  = regexp.MustCompile(`^--(\d\d)-?(\d\d)$`)
-	timestamp  = regexp.MustCompile(`^(\d{4})-?(\d\d)-?(\d\d)T(\d\d):?(\d\d):?(\d\d)Z$`)
-	position3  = regexp.MustCompile(`^([-+\d.]+)\\?;([-+\d.]+)$`)
-	position4  = regexp.MustCompile(`^geo:([-+\d.]+)\\?,([-+\d.]+)$`)
-	dataURI    = regexp.MustCompile(`^data:([\w.+-]+/[\w.+-]+)?\\?;base64\\?,`)
+	fullDate   = lazy.Regexp(`^(\d{4})-?(\d\d)-?(\d\d)$`)
+	dayOfYear  = lazy.Regexp(`^--(\d\d)-?(\d\d)$`)
+	timestamp  = lazy.Regexp(`^(\d{4})-?(\d\d)-?(\d\d)T(\d\d):?(\d\d):?(\d\d)Z$`)
+	position3  = lazy.Regexp(`^([-+\d.]+)\\?;([-+\d.]+)$`)
+	position4  = lazy.Regexp(`^geo:([-+\d.]+)\\?,([-+\d.]+)$`)
+	dataURI    = lazy.Regexp(`^data:([\w.+-]+/[\w.+-]+)?\\?;base64\\?,`)
 )
 
 // editable returns a copy of p whose parameters can be set and removed.
@@ -75,15 +76,15 @@ func toVersion4(p property) property {
 			p.value = "data:" + p.takeMediaType(data) + ";base64," + data
 		}
 	case "BDAY", "ANNIVERSARY", "DEATHDATE":
-		if m := fullDate.FindStringSubmatch(p.value); m != nil && p.remove("x-apple-omit-year", m[1]) {
+		if m := fullDate().FindStringSubmatch(p.value); m != nil && p.remove("x-apple-omit-year", m[1]) {
 			p.value = "--" + m[2] + m[3]
 		}
 		p.remove("value", "date")
-		p.value = dayOfYear.ReplaceAllString(fullDate.ReplaceAllString(p.value, "$1$2$3"), "--$1$2")
+		p.value = dayOfYear().ReplaceAllString(fullDate().ReplaceAllString(p.value, "$1$2$3"), "--$1$2")
 	case "REV":
-		p.value = timestamp.ReplaceAllString(p.value, "$1$2${3}T$4$5${6}Z")
+		p.value = timestamp().ReplaceAllString(p.value, "$1$2${3}T$4$5${6}Z")
 	case "GEO":
-		p.value = position3.ReplaceAllString(p.value, "geo:$1,$2")
+		p.value = position3().ReplaceAllString(p.value, "geo:$1,$2")
 	}
 	return p
 }
@@ -95,7 +96,7 @@ func (p property) takeMediaType(data string) string {
 		if !strings.Contains(mediaType, "/") {
 			mediaType = binaryTypes[p.name] + "/" + mediaType
 		}
-		if contextOfType[strings.ToLower(t)] == "" && dataURI.MatchString("data:"+mediaType+";base64,") {
+		if contextOfType[strings.ToLower(t)] == "" && dataURI().MatchString("data:"+mediaType+";base64,") {
 			p.remove("type", t)
 			return mediaType
 		}
@@ -114,7 +115,7 @@ func toVersion3(p property) property {
 	case "KIND", "MEMBER":
 		p.name = applePrefix + p.name
 	case "PHOTO", "LOGO", "SOUND", "KEY":
-		if m := dataURI.FindStringSubmatch(p.value); m != nil {
+		if m := dataURI().FindStringSubmatch(p.value); m != nil {
 			p.value, p.params["encoding"] = p.value[len(m[0]):], []string{"b"}
 			p.remove("value", "uri")
 			if subtype, usual := strings.CutPrefix(m[1], binaryTypes[p.name]+"/"); usual {
@@ -131,14 +132,14 @@ func toVersion3(p property) property {
 			p.value = number
 		}
 	case "BDAY", "ANNIVERSARY", "DEATHDATE":
-		if m := dayOfYear.FindStringSubmatch(p.value); m != nil {
+		if m := dayOfYear().FindStringSubmatch(p.value); m != nil {
 			p.value, p.params["x-apple-omit-year"] = omittedYear+m[1]+m[2], []string{omittedYear}
 		}
-		p.value = fullDate.ReplaceAllString(p.value, "$1-$2-$3")
+		p.value = fullDate().ReplaceAllString(p.value, "$1-$2-$3")
 	case "REV":
-		p.value = timestamp.ReplaceAllString(p.value, "$1-$2-${3}T$4:$5:${6}Z")
+		p.value = timestamp().ReplaceAllString(p.value, "$1-$2-${3}T$4:$5:${6}Z")
 	case "GEO":
-		p.value = position4.ReplaceAllString(p.value, "$1;$2")
+		p.value = position4().ReplaceAllString(p.value, "$1;$2")
 	}
 	return p
 }

@@ -3,9 +3,10 @@ package vcard
 import (
 	"bytes"
 	"encoding/csv"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // CSVHeader begins a CSV file. It has Outlook's headings, which Google and Thunderbird also know, and
@@ -17,9 +18,9 @@ const CSVHeader = "\uFEFFLast Name,First Name,Middle Name,Title,Suffix,Display N
 
 var (
 	// A spreadsheet would run a cell that begins like a formula. Phone numbers and dates are harmless.
-	formula        = regexp.MustCompile(`^[=+\-@\t\r]`)
-	harmless       = regexp.MustCompile(`^[+\-][\d ().:\-+]*$`)
-	guardedFormula = regexp.MustCompile(`^'([=+\-@])`)
+	formula        = lazy.Regexp(`^[=+\-@\t\r]`)
+	harmless       = lazy.Regexp(`^[+\-][\d ().:\-+]*$`)
+	guardedFormula = lazy.Regexp(`^'([=+\-@])`)
 )
 
 // AppendCSV appends the row of a card. CSV has no room for photos and for rarer properties.
@@ -37,7 +38,7 @@ func AppendCSV(b []byte, c *Card) []byte {
 		[]string{several(values(c.Links, func(e *Entry) string { return e.URI })), c.birthday(),
 			strings.Join(values(c.Notes, func(e *Entry) string { return e.Note }), "\n"), strings.Join(c.Groups, ";")})
 	for i, cell := range row {
-		if formula.MatchString(cell) && !harmless.MatchString(cell) {
+		if formula().MatchString(cell) && !harmless().MatchString(cell) {
 			row[i] = "'" + cell
 		}
 	}

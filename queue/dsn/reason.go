@@ -1,8 +1,9 @@
 package dsn
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // reason is a class of status codes that calls for the same advice.
@@ -84,18 +85,18 @@ func (r *Report) reasonFor(to Recipient) reason {
 }
 
 var (
-	statusCode = regexp.MustCompile(`^[245]\.\d{1,3}\.\d{1,3}$`)
+	statusCode = lazy.Regexp(`^[245]\.\d{1,3}\.\d{1,3}$`)
 	// replyCode is how an SMTP reply begins: its code, and mostly an enhanced one (RFC 2034 §4).
-	replyCode = regexp.MustCompile(`^([245])\d\d(?:[ -]([245]\.\d{1,3}\.\d{1,3})\b)?`)
+	replyCode = lazy.Regexp(`^([245])\d\d(?:[ -]([245]\.\d{1,3}\.\d{1,3})\b)?`)
 )
 
 // statusOf is the recipient's status code, made up where nobody told one. RFC 3464 §2.3.4 wants one always.
 func (r *Report) statusOf(to Recipient) string {
-	if statusCode.MatchString(to.Status) {
+	if statusCode().MatchString(to.Status) {
 		return to.Status
 	}
 	action := r.actionOf(to)
-	if m := replyCode.FindStringSubmatch(to.Diagnostic); m != nil && (m[1] == "2") == (action >= Delivered) {
+	if m := replyCode().FindStringSubmatch(to.Diagnostic); m != nil && (m[1] == "2") == (action >= Delivered) {
 		if m[2] != "" {
 			return m[2]
 		}

@@ -156,7 +156,7 @@ type Recipient struct {
 
 // answered tells whether RemoteMTA said what is told.
 func (to Recipient) answered() bool {
-	return isHostText(to.RemoteMTA) && replyCode.MatchString(to.Diagnostic)
+	return isHostText(to.RemoteMTA) && replyCode().MatchString(to.Diagnostic)
 }
 
 // NeedsUTF8 tells whether the notice can only travel with SMTPUTF8 (RFC 6531): it is addressed to somebody whose address is not ASCII.

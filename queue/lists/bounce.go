@@ -3,13 +3,13 @@ package lists
 import (
 	"context"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
@@ -27,9 +27,9 @@ const (
 
 // The fields of a DSN (RFC 3464 §2.3.3, §2.3.4, §2.3.6).
 var (
-	actionField = regexp.MustCompile(`(?im)^Action:[ \t]*(\w+)`)
-	statusField = regexp.MustCompile(`(?im)^Status:[ \t]*(\d\.\d+\.\d+)`)
-	replyField  = regexp.MustCompile(`(?im)^Diagnostic-Code:[ \t]*smtp;\s*(\d{3})`)
+	actionField = lazy.Regexp(`(?im)^Action:[ \t]*(\w+)`)
+	statusField = lazy.Regexp(`(?im)^Status:[ \t]*(\d\.\d+\.\d+)`)
+	replyField  = lazy.Regexp(`(?im)^Diagnostic-Code:[ \t]*smtp;\s*(\d{3})`)
 )
 
 // addressFailures are the statuses that blame a member's address (RFC 3463). A post that is refused
@@ -76,7 +76,7 @@ func (s *Service) reportMissed(ctx context.Context, e *storepb.QueueEntry, o que
 
 // quotesOtherReply reports whether a DSN quotes an SMTP reply that is not one of addressReplies.
 func quotesOtherReply(dsn []byte) bool {
-	reply := replyField.FindSubmatch(dsn)
+	reply := replyField().FindSubmatch(dsn)
 	if reply == nil {
 		return false
 	}
@@ -96,7 +96,7 @@ func (s *Service) readBounce(ctx context.Context, d decision, p *post) error {
 	if err != nil || d.member == (memberID{}) {
 		return err
 	}
-	action, status := actionField.FindSubmatch(text), statusField.FindSubmatch(text)
+	action, status := actionField().FindSubmatch(text), statusField().FindSubmatch(text)
 	switch {
 	case status != nil && string(status[1]) == unspecific && quotesOtherReply(text),
 		status != nil && blamesSender(string(status[1]), diagnosis(string(text))),

@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // retryOtherFamily offers the message again, over the other IP version, to the recipients that a
@@ -83,10 +84,10 @@ func combine(first, second Result, unroutable bool) Result {
 // address. RFC 7372 defines X.7.23 (SPF), X.7.25 (reverse DNS) and X.7.26 (several checks). Gmail
 // uses X.7.27 for SPF and X.7.28 for the sending rate. Microsoft uses X.7.511, X.7.606 to X.7.649
 // and X.7.708 for banned addresses, and X.7.1 with a text.
-var addressCodes = regexp.MustCompile(`^[45]\.7\.(23|25|26|27|28|511|6[0-4][0-9]|708)$`)
+var addressCodes = lazy.Regexp(`^[45]\.7\.(23|25|26|27|28|511|6[0-4][0-9]|708)$`)
 
 // addressWords are what servers without such a code write.
-var addressWords = regexp.MustCompile(`\b(ip|ipv4|ipv6|ptr|rdns|fcrdns|spf|dnsbl|rbl|spamhaus|spamcop|client host)\b|` +
+var addressWords = lazy.Regexp(`\b(ip|ipv4|ipv6|ptr|rdns|fcrdns|spf|dnsbl|rbl|spamhaus|spamcop|client host)\b|` +
 	`reverse (dns|host|lookup|name)|(block|black|deny)[ -]?list|blocked using|find your hostname`)
 
 // refusesOurAddress reports whether a result is a server's refusal of our IP address, and not of
@@ -98,5 +99,5 @@ func (r Result) refusesOurAddress() bool {
 	if aboutMailbox := r.Enhanced[1:] == ".1.1" || r.Enhanced[1:4] == ".2."; aboutMailbox {
 		return false
 	}
-	return addressCodes.MatchString(r.Enhanced) || addressWords.MatchString(strings.ToLower(r.Text))
+	return addressCodes().MatchString(r.Enhanced) || addressWords().MatchString(strings.ToLower(r.Text))
 }

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -198,11 +198,11 @@ func (r Rule) hosts() ([]candidate, error) {
 // maxSmarthosts bounds a rule's list.
 const maxSmarthosts = 16
 
-var replyPattern = regexp.MustCompile(`^(?:([45])([0-9]{2}) ([45])(\.[0-9]{1,3}\.[0-9]{1,3}) )?([ -~]*)$`)
+var replyPattern = lazy.Regexp(`^(?:([45])([0-9]{2}) ([45])(\.[0-9]{1,3}\.[0-9]{1,3}) )?([ -~]*)$`)
 
 // reply is the answer of a Reject rule. RFC 3463 §3.8, X.7.1: delivery not authorized.
 func (r Rule) reply() (*Error, error) {
-	m := replyPattern.FindStringSubmatch(r.Text)
+	m := replyPattern().FindStringSubmatch(r.Text)
 	if m == nil || len(r.Text) > 400 || m[1] != m[3] {
 		return nil, i18n.Errorf(nil, "routing.invalid-reply", "invalid reply %q: use one line of ASCII text, optionally after matching codes such as 550 5.7.1", r.Text)
 	}

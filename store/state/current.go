@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/store/durable"
 	"github.com/quorumail/quorumail/store/kv"
 )
@@ -19,7 +19,7 @@ const currentFile = "CURRENT"
 // firstName is the folder of the first store; each restore makes the next one.
 const firstName = "kv-1"
 
-var storeName = regexp.MustCompile(`^kv-[1-9][0-9]{0,17}$`)
+var storeName = lazy.Regexp(`^kv-[1-9][0-9]{0,17}$`)
 
 // generation is the store between two restores. It is closed when the machine and all views have let go of it.
 type generation struct {
@@ -105,7 +105,7 @@ func (m *Machine) currentName() (string, error) {
 		return "", err
 	}
 	begun := name == firstName && len(list) == 0 // a crash came between the file and the folder
-	if !storeName.MatchString(name) || !begun && !slices.Contains(list, name) {
+	if !storeName().MatchString(name) || !begun && !slices.Contains(list, name) {
 		return "", fmt.Errorf("the data directory is damaged: the file %s selects the state %q, but only %v exist", m.path(currentFile), name, list)
 	}
 	return name, nil
@@ -118,7 +118,7 @@ func (m *Machine) stores() (names []string, err error) {
 		return nil, fmt.Errorf("look for states: %w", err)
 	}
 	for _, name := range list {
-		if storeName.MatchString(name) {
+		if storeName().MatchString(name) {
 			names = append(names, name)
 		}
 	}

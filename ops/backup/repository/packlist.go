@@ -85,7 +85,7 @@ func (r *Repository) readPackList(ctx context.Context, name string) (list []list
 func (r *Repository) allPacks(ctx context.Context) (packs []listedPack, err error) {
 	there, err := r.list(ctx, packsDir)
 	for _, name := range slices.Sorted(maps.Keys(there)) {
-		if objectName.MatchString(name) {
+		if objectName().MatchString(name) {
 			packs = append(packs, listedPack{name, there[name]})
 		}
 	}

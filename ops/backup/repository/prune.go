@@ -112,7 +112,7 @@ func (r *Repository) sweep(ctx context.Context, needed map[string]bool) (freedBy
 			return freedBytes, err
 		}
 		for name, size := range there {
-			if needed[name] || !objectName.MatchString(name) && !strings.Contains(name, objects.Unfinished) {
+			if needed[name] || !objectName().MatchString(name) && !strings.Contains(name, objects.Unfinished) {
 				continue
 			}
 			if err := r.remove(ctx, name); err != nil {

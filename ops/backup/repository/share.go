@@ -62,7 +62,7 @@ func (t *taker) entriesOf(ctx context.Context, pack string) ([]entry, error) {
 func (t *taker) candidatePacks() []string {
 	packs := maps.Clone(t.stored)
 	maps.DeleteFunc(packs, func(name string, _ int64) bool {
-		return !strings.HasPrefix(name, packsDir) || !objectName.MatchString(name) || t.broken[name]
+		return !strings.HasPrefix(name, packsDir) || !objectName().MatchString(name) || t.broken[name]
 	})
 	var excluded []*Snapshot
 	if len(t.Deltas) > 0 {

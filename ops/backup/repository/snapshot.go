@@ -203,7 +203,7 @@ func (s *Snapshot) checkState() error {
 
 // checkRecord fails if this binary cannot use the backup's record.
 func (s *Snapshot) checkRecord() error {
-	if slices.ContainsFunc(s.stateObjects(), func(name string) bool { return !objectName.MatchString(name) }) {
+	if slices.ContainsFunc(s.stateObjects(), func(name string) bool { return !objectName().MatchString(name) }) {
 		return damage{snapshotsDir + s.ID}
 	}
 	if s.Version > state.CommandVersion {
@@ -245,7 +245,7 @@ func (s *Snapshot) EachListedBody(ctx context.Context, list backup.BodyList, put
 func (s *Snapshot) eachPack(f func(pack string) error) error {
 	var broken damage
 	for _, pack := range s.Packs {
-		if !objectName.MatchString(pack) {
+		if !objectName().MatchString(pack) {
 			return damage{snapshotsDir + s.ID}
 		}
 		if err := f(pack); errors.Is(err, backup.ErrDamaged) || errors.Is(err, blob.ErrCorrupt) {

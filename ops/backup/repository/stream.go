@@ -10,7 +10,6 @@ import (
 	"hash"
 	"io"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/backup/objects"
@@ -85,7 +85,7 @@ func (r *Repository) put(ctx context.Context, name string, d *draft) (whole stri
 	return name, sizeBytes, r.upload(ctx, name, io.NewSectionReader(d.file, 0, sizeBytes))
 }
 
-var objectName = regexp.MustCompile(`^(states|deltas|packlists|packs|indexes)/[0-9a-f]{64}-[a-z2-7]{8}$`)
+var objectName = lazy.Regexp(`^(states|deltas|packlists|packs|indexes)/[0-9a-f]{64}-[a-z2-7]{8}$`)
 
 // get reads a state or a pack. All of it is fetched first, which tells damage from a broken line, and lets no wrong byte out.
 func (r *Repository) get(ctx context.Context, name string) (io.ReadCloser, error) {
@@ -132,7 +132,7 @@ func (r *Repository) fetch(ctx context.Context, name string, to *os.File) error 
 
 // download copies an object as it is stored, and compares it with the digest in its name.
 func (r *Repository) download(ctx context.Context, name string, to io.Writer) error {
-	if !objectName.MatchString(name) {
+	if !objectName().MatchString(name) {
 		return damage{name}
 	}
 	content, err := r.objects.Get(ctx, name)

@@ -1,12 +1,13 @@
 package ldapclient
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/go-ldap/ldap/v3"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Kind says what sort of recipient a Person is.
@@ -36,7 +37,7 @@ const (
 
 // systemDN matches the entries that Exchange and the KDC create. Their names identify them where the
 // schema has no recipient types, as in a Samba domain that was copied from Windows.
-var systemDN = regexp.MustCompile(`(?i)^cn=(krbtgt(_\w+)?,|(SystemMailbox|DiscoverySearchMailbox|CAS_) ?\{|` +
+var systemDN = lazy.Regexp(`(?i)^cn=(krbtgt(_\w+)?,|(SystemMailbox|DiscoverySearchMailbox|CAS_) ?\{|` +
 	`HealthMailbox[0-9a-f{-]|(FederatedEmail\.|Migration\.)[0-9a-f]{8}|Exchange Online-ApplicationAccount,)|,cn=Microsoft Exchange System Objects,`)
 
 // kind classifies an entry. A shared mailbox whose user was enabled is an ordinary user, because
@@ -48,7 +49,7 @@ func (s Schema) kind(e *ldap.Entry, p Person) Kind {
 	_, value := first(e, s.RecipientType)
 	bits, _ := strconv.ParseUint(value, 10, 64)
 	switch {
-	case bits&systemTypes != 0 || systemDN.MatchString(e.DN):
+	case bits&systemTypes != 0 || systemDN().MatchString(e.DN):
 		return SystemMailbox
 	case bits&sharedTypes != 0 && p.Disabled != "":
 		return SharedMailbox

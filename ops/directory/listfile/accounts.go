@@ -2,7 +2,6 @@ package listfile
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -44,7 +43,7 @@ func ReadAccountsWith(raw []byte, o Options) (List[Account], error) {
 	switch {
 	case err != nil:
 		return List[Account]{}, err
-	case jsonStart.MatchString(text):
+	case jsonStart().MatchString(text):
 		t, err := readJSON(text)
 		if err != nil {
 			return List[Account]{}, err
@@ -52,19 +51,19 @@ func ReadAccountsWith(raw []byte, o Options) (List[Account], error) {
 		return read(t)
 	case isZmprov(text):
 		return read(readZmprov(text, zmprovAccountAttributes, accountHeadings))
-	case ldifEntry.MatchString(text):
+	case ldifEntry().MatchString(text):
 		return List[Account]{}, i18n.Errorf(store.ErrInvalid, "lists.file-ldif",
 			"the file is LDIF: export the users as CSV, or synchronize them with quorumail directory")
-	case mostly(text, passwdForm):
+	case mostly(text, passwdForm()):
 		return readPasswd(text, o.trustsNames()), nil
-	case mostly(text, aliasesForm):
+	case mostly(text, aliasesForm()):
 		return List[Account]{}, errAliases
 	}
 	return read(newTable("csv", readCSV(text, accountHeadings), accountHeadings))
 }
 
 var (
-	ldifEntry  = regexp.MustCompile(`(?im)^dn::? *(\w+=.*,\w+=|[\w+/]{20})`)
+	ldifEntry  = lazy.Regexp(`(?im)^dn::? *(\w+=.*,\w+=|[\w+/]{20})`)
 	errAliases = i18n.Errorf(store.ErrInvalid, "lists.aliases-not-accounts", "the file contains aliases, not accounts")
 )
 
@@ -128,7 +127,7 @@ func (t *accountTable) name(r row) string {
 }
 
 var (
-	lostLetter = regexp.MustCompile(`\?\pL|\pL\?|\x{FFFD}|á[º»]|Ã[\x{A1}-\x{BF}]`)
+	lostLetter = lazy.Regexp(`\?\pL|\pL\?|\x{FFFD}|á[º»]|Ã[\x{A1}-\x{BF}]`)
 	// legacyLetter matches what TCVN3 and VISCII look like in a western code page: a symbol, or a
 	// capital with a diacritic, inside a word.
 	legacyLetter = lazy.Regexp(`\pL[¡-¬®¯µ¶¸¹»-¾×÷]\pL|\pL[¶¸¹»-¾µ]( |$)|[a-z][Ç-Þ][a-z]{0,2}( |$)`)
@@ -137,7 +136,7 @@ var (
 // checkName refuses a name that an encoding has damaged.
 func checkName(name string, trusted bool) error {
 	switch {
-	case lostLetter.MatchString(name):
+	case lostLetter().MatchString(name):
 		return i18n.Errorf(nil, "lists.lost-letters",
 			"characters in the name were lost because the file was saved in the wrong encoding: save the original as CSV UTF-8")
 	case !trusted && (legacyLetter().MatchString(name) || textfile.LooksLegacy(name)):

@@ -2,7 +2,6 @@ package listfile
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,11 +14,11 @@ var (
 	// Microsoft's tools join proxy addresses with spaces, "+", "," or ";". The X400 and X500
 	// addresses among them contain all of these, so the SMTP addresses are picked out instead.
 	smtpProxy = lazy.Regexp(`(?i)\b(smtp):([^\s@,;"]+@[\pL\d.-]*[\pL\d])`)
-	anyProxy  = regexp.MustCompile(`(?i)\b(smtp|x[45]00|sip|spo|eum):`)
+	anyProxy  = lazy.Regexp(`(?i)\b(smtp|x[45]00|sip|spo|eum):`)
 	// routingAddress matches the addresses that only exist inside Microsoft 365 and Google Workspace.
-	routingAddress = regexp.MustCompile(`(?i)\.(onmicrosoft\.com|test-google-a\.com)$`)
+	routingAddress = lazy.Regexp(`(?i)\.(onmicrosoft\.com|test-google-a\.com)$`)
 	// dotNetType matches what PowerShell's Export-Csv writes for a value that is not a string.
-	dotNetType = regexp.MustCompile(`(?i)^(System|Microsoft)((\.[a-z]\w+)+(\x60\d.*|\[\])|(\.[a-z]\w+){2,}|\.Object|\.String)$`)
+	dotNetType = lazy.Regexp(`(?i)^(System|Microsoft)((\.[a-z]\w+)+(\x60\d.*|\[\])|(\.[a-z]\w+){2,}|\.Object|\.String)$`)
 )
 
 // readAddresses returns the address of a row's account, and sets the account's aliases.
@@ -31,9 +30,9 @@ func (t *accountTable) readAddresses(a *Account, r row) string {
 	primary, others := t.otherAddresses(a, r)
 	upn := t.cell(r, colUPN)
 	switch {
-	case primary != "" && (address == "" || t.addressIsLogin && !routingAddress.MatchString(primary)):
+	case primary != "" && (address == "" || t.addressIsLogin && !routingAddress().MatchString(primary)):
 		address = primary
-	case (address == "" || routingAddress.MatchString(address) && !routingAddress.MatchString(upn)) && hasAt(upn):
+	case (address == "" || routingAddress().MatchString(address) && !routingAddress().MatchString(upn)) && hasAt(upn):
 		address = upn
 		a.note(i18n.Errorf(nil, "lists.address-from-upn", "the user has no usable email address, so the user principal name is used"))
 	}
@@ -41,7 +40,7 @@ func (t *accountTable) readAddresses(a *Account, r row) string {
 	for _, alias := range others {
 		switch lower := strings.ToLower(alias); {
 		case seen[lower]:
-		case routingAddress.MatchString(alias) && (t.isLocal == nil || !t.isLocal(alias)):
+		case routingAddress().MatchString(alias) && (t.isLocal == nil || !t.isLocal(alias)):
 			routing = true
 		default:
 			seen[lower], a.Aliases = true, append(a.Aliases, alias)
@@ -66,7 +65,7 @@ func (t *accountTable) otherAddresses(a *Account, r row) (primary string, all []
 			a.warn(i18n.Errorf(nil, "lists.truncated-aliases", "PowerShell truncated the list of addresses, so some aliases are missing"))
 			cell = cell[:max(0, strings.LastIndex(cell, ","))]
 		}
-		if !anyProxy.MatchString(cell) {
+		if !anyProxy().MatchString(cell) {
 			if !isAbsent(cell) {
 				all = append(all, input.SplitAddresses(strings.Trim(cell, "{}"))...)
 			}

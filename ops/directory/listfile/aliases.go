@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -19,9 +20,9 @@ type Alias struct {
 }
 
 var (
-	aliasesForm = regexp.MustCompile(`^("[^"]+"|[^\s:,;"]+)\s*:\s*(.*)$`)
-	virtualForm = regexp.MustCompile(`^([^\s,;"|]+)(?:[\s\pZ]+([^\s,;|].*))?$`)
-	endComment  = regexp.MustCompile(`\s#(\s.*|[^@]*)$`)
+	aliasesForm = lazy.Regexp(`^("[^"]+"|[^\s:,;"]+)\s*:\s*(.*)$`)
+	virtualForm = lazy.Regexp(`^([^\s,;"|]+)(?:[\s\pZ]+([^\s,;|].*))?$`)
+	endComment  = lazy.Regexp(`\s#(\s.*|[^@]*)$`)
 )
 
 // ReadAliases is ReadAliasesWith for an encoding, which may be "".
@@ -45,12 +46,12 @@ func ReadAliasesWith(raw []byte, o Options) (List[Alias], error) {
 		}
 		return t.aliases()
 	}
-	if mostly(text, aliasesForm) {
-		return readMap(text, "aliases", aliasesForm), nil
+	if mostly(text, aliasesForm()) {
+		return readMap(text, "aliases", aliasesForm()), nil
 	}
 	t := newTable("csv", readCSV(text, aliasHeadings), aliasHeadings)
-	if len(t.headings) < 2 && mostly(text, virtualForm) && !strings.HasPrefix(text, "sep=") {
-		l := readMap(text, "virtual", virtualForm)
+	if len(t.headings) < 2 && mostly(text, virtualForm()) && !strings.HasPrefix(text, "sep=") {
+		l := readMap(text, "virtual", virtualForm())
 		if !strings.ContainsAny(text, " ,") { // with tabs alone it may as well be a spreadsheet's
 			l.Entries = mergeRows(l.Entries)
 		}
@@ -157,7 +158,7 @@ func logicalLines(text string) (rows []row) {
 			rows = append(rows, row{line: i + 1})
 		}
 		last := &rows[len(rows)-1]
-		last.cells = append(last.cells, input.Trim(endComment.ReplaceAllString(line, "")))
+		last.cells = append(last.cells, input.Trim(endComment().ReplaceAllString(line, "")))
 	}
 	return rows
 }

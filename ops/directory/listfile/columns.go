@@ -2,19 +2,19 @@ package listfile
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
 
 var (
-	loginForm  = regexp.MustCompile(`^[\w.+'-]+$`)
-	properNoun = regexp.MustCompile(`^[A-Z][a-z]+$`)
+	loginForm  = lazy.Regexp(`^[\w.+'-]+$`)
+	properNoun = lazy.Regexp(`^[A-Z][a-z]+$`)
 
 	errNoAddressColumn = i18n.Errorf(store.ErrInvalid, "lists.no-address-column",
 		`no address column found: name one column "email", and separate the columns with commas, semicolons or tabs`)
@@ -47,7 +47,7 @@ func (t *accountTable) dropOtherMeanings() {
 	microsoft := t.has(colUPN) || t.hasKey("objectid blockcredential accountenabled")
 	for i, column := range t.columns {
 		switch k := t.keys[i]; {
-		case oneOf(column, "email address user") && otherAddress.MatchString(mime.FoldText(remark.FindString(t.headings[i]))),
+		case oneOf(column, "email address user") && otherAddress().MatchString(mime.FoldText(remark().FindString(t.headings[i]))),
 			oneOf(k, "alias bidanh") && !t.some(i, hasAt), // Exchange's Alias is a nickname
 			column == colUserType && !microsoft,
 			// "State" is also a province, and "Khoa" a faculty. "CO" is Colorado, and not "có".
@@ -118,7 +118,7 @@ func (t *accountTable) chooseAddress() error {
 		return errNoAddressColumn
 	}
 	chosen := present[max(0, slices.IndexFunc(present, func(i int) bool {
-		return t.most(i, hasAt) || t.most(i, loginForm.MatchString) && (i != street || upn < 0 && user < 0)
+		return t.most(i, hasAt) || t.most(i, loginForm().MatchString) && (i != street || upn < 0 && user < 0)
 	}))]
 	if chosen == email && t.isExternal(email) && user >= 0 && t.hasLocal(user) {
 		t.note(i18n.Errorf(nil, "lists.address-column",
@@ -169,7 +169,7 @@ func (t *accountTable) loginInName() int {
 	fullName := slices.ContainsFunc(t.indexes(colName), func(i int) bool { return t.keys[i] != "name" })
 	for i, k := range t.keys {
 		if oneOf(k, "name ten") && t.most(i, func(cell string) bool {
-			return loneAddress.MatchString(cell) || loginForm.MatchString(cell) && (fullName && k == "name" || !properNoun.MatchString(cell))
+			return loneAddress().MatchString(cell) || loginForm().MatchString(cell) && (fullName && k == "name" || !properNoun().MatchString(cell))
 		}) {
 			return i
 		}
@@ -188,7 +188,7 @@ func (t *accountTable) isKerio(email int) bool {
 }
 
 // blockedHeading matches the key of a heading that speaks of blocking, in the major languages.
-var blockedHeading = regexp.MustCompile(`blocked|blockiert|blokow|bloqu|blocc|suspend|sospes|gesperrt|deaktiv|desactiv|deactiv|^disabled|(user|login|account)(is)?(disabled|locked)`)
+var blockedHeading = lazy.Regexp(`blocked|blockiert|blokow|bloqu|blocc|suspend|sospes|gesperrt|deaktiv|desactiv|deactiv|^disabled|(user|login|account)(is)?(disabled|locked)`)
 
 func isForeignYes(cell string) bool {
 	return isYes(cell) || oneOf(word(cell), "ja oui si sim tak wahr vrai verdadero vero")
@@ -202,14 +202,14 @@ func (t *accountTable) warnOfLostColumns() {
 	}
 	for i, column := range t.columns {
 		switch {
-		case column == colAliases && t.some(i, dotNetType.MatchString):
+		case column == colAliases && t.some(i, dotNetType().MatchString):
 			t.warn(i18n.Errorf(nil, "lists.type-names",
 				"column %q holds .NET type names instead of addresses, so no aliases are imported: export it again with its values joined (-join ';')", t.headings[i]))
 			t.columns[i] = ""
 		case t.keys[i] == "accountenabled" && len(t.rows) > 0 && t.isEmpty(i):
 			t.warn(i18n.Errorf(nil, "lists.empty-status",
 				"column %q is empty, so blocked users cannot be told from the others: export it again with that property selected", t.headings[i]))
-		case column == "" && !hasStatus && (t.some(i, isBlocked) || blockedHeading.MatchString(t.keys[i]) && t.some(i, isForeignYes)):
+		case column == "" && !hasStatus && (t.some(i, isBlocked) || blockedHeading().MatchString(t.keys[i]) && t.some(i, isForeignYes)):
 			t.warn(i18n.Errorf(nil, "lists.ignored-status",
 				`column %q seems to mark blocked users, but is ignored: rename it to "status", or remove it`, t.headings[i]))
 		}

@@ -3,12 +3,12 @@ package listfile
 import (
 	"encoding/csv"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // row is a record of CSV that is not empty, without the empty cells at its end.
@@ -28,8 +28,8 @@ const (
 )
 
 var (
-	separatorLine   = regexp.MustCompile(`(?i)^"?sep=([\t;,|:])"?[\t;, ]*$`)
-	loneAddress     = regexp.MustCompile(`^[^\s@,;|"]*@[^\s@,;|"]+\.[^\s@,;|"\d][^\s@,;|"]+$`)
+	separatorLine   = lazy.Regexp(`(?i)^"?sep=([\t;,|:])"?[\t;, ]*$`)
+	loneAddress     = lazy.Regexp(`^[^\s@,;|"]*@[^\s@,;|"]+\.[^\s@,;|"\d][^\s@,;|"]+$`)
 	errQuote        = i18n.Errorf(nil, "lists.quote", "a quotation mark is not closed, or is not at the end of its cell")
 	errTooManyCells = i18n.Errorf(nil, "lists.too-many-cells", "the row has more than %d cells", maxColumns)
 )
@@ -37,7 +37,7 @@ var (
 // readCSV finds the separator, and reads all rows with it.
 func readCSV(text string, known headings) []row {
 	lines := strings.Split(text, "\n")
-	if m := separatorLine.FindStringSubmatch(lines[0]); m != nil {
+	if m := separatorLine().FindStringSubmatch(lines[0]); m != nil {
 		lines[0] = ""
 		return readRows(lines, rune(m[1][0]), MaxLines)
 	}
@@ -59,7 +59,7 @@ func fit(rows []row, known headings) (n int) {
 		if len(r.cells) > 1 {
 			n++
 		}
-		if i := slices.IndexFunc(r.cells, hasAt); i >= 0 && loneAddress.MatchString(r.cells[i]) {
+		if i := slices.IndexFunc(r.cells, hasAt); i >= 0 && loneAddress().MatchString(r.cells[i]) {
 			n += 10
 		}
 	}

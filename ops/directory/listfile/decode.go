@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/textfile"
 	"github.com/quorumail/quorumail/store"
@@ -147,7 +148,7 @@ func (o Options) trustsNames() bool {
 	return o.Encoding != "" && textfile.LegacyNamed(o.Encoding) == ""
 }
 
-var syllable = regexp.MustCompile(`^(ngh?|[cgknpt]h|tr|gi|[bcdghklmnpqrstvx])?[ou]?([iy][ae]|[aeiouy])[iouy]?(ch|ng|nh|[cmnpt])?$`)
+var syllable = lazy.Regexp(`^(ngh?|[cgknpt]h|tr|gi|[bcdghklmnpqrstvx])?[ou]?([iy][ae]|[aeiouy])[iouy]?(ch|ng|nh|[cmnpt])?$`)
 
 // vietnamese decodes Windows-1258 if that makes a Vietnamese syllable of every word with an accent. A short list of names, "Lê Thị Hương", has none
 // of the signs by which package textfile tells it from Windows-1252.
@@ -156,7 +157,7 @@ func vietnamese(raw []byte) ([]byte, bool) {
 	text = norm.NFC.Bytes(text)
 	for word := range strings.FieldsFuncSeq(string(text), func(r rune) bool { return r < utf8.RuneSelf && !unicode.IsLetter(r) }) {
 		portuguese := strings.Contains(word, "ăo") || strings.Contains(word, "ăe") // "ão" and "ãe"
-		if utf8.RuneCountInString(word) != len(word) && (portuguese || !syllable.MatchString(mime.FoldText(word))) {
+		if utf8.RuneCountInString(word) != len(word) && (portuguese || !syllable().MatchString(mime.FoldText(word))) {
 			return nil, false
 		}
 	}

@@ -1,7 +1,6 @@
 package listfile
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
@@ -13,9 +12,9 @@ import (
 
 var (
 	nameForm   = lazy.Regexp(`^\p{Lu}[\pL\pM'’-]*([,.]?\pZ+[\pL\pM'’."()-]+)+$|^\p{Lu}\p{Ll}{1,8}$`)
-	domainForm = regexp.MustCompile(`(?i)^([a-z0-9-]+\.)+[a-z]{2,}$`)
-	serialForm = regexp.MustCompile(`^\d{1,5}$`)
-	numberForm = regexp.MustCompile(`^[\d +./:-]+$`) // of a telephone, or a date
+	domainForm = lazy.Regexp(`(?i)^([a-z0-9-]+\.)+[a-z]{2,}$`)
+	serialForm = lazy.Regexp(`^\d{1,5}$`)
+	numberForm = lazy.Regexp(`^[\d +./:-]+$`) // of a telephone, or a date
 )
 
 // What a column without a heading may look like besides.
@@ -67,17 +66,17 @@ func errUnknownColumn(i int) error {
 
 // beginsWithLogin reports whether the rows are in cPanel's order: login, password, domain, quota.
 func (t *accountTable) beginsWithLogin(votes []map[string]int) bool {
-	return len(votes) > 2 && t.most(0, loginForm.MatchString) && majority(votes[1]) == colPassword && t.most(2, domainForm.MatchString)
+	return len(votes) > 2 && t.most(0, loginForm().MatchString) && majority(votes[1]) == colPassword && t.most(2, domainForm().MatchString)
 }
 
 func looksLike(cell string) string {
 	_, notSize := input.Size(word(cell))
 	switch {
-	case loneAddress.MatchString(cell):
+	case loneAddress().MatchString(cell):
 		return colAddress
-	case serialForm.MatchString(cell):
+	case serialForm().MatchString(cell):
 		return looksSerial
-	case numberForm.MatchString(cell):
+	case numberForm().MatchString(cell):
 		return looksUnclear
 	case notSize == nil || oneOf(word(cell), "none default unlimited"):
 		return colQuota

@@ -1,10 +1,10 @@
 package listfile
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -109,17 +109,17 @@ var aliasHeadings = headings{
 }
 
 var (
-	remark    = regexp.MustCompile(`[(\[（［].*[)\]）］]`)
-	notLetter = regexp.MustCompile(`[^a-z]+`)
+	remark    = lazy.Regexp(`[(\[（［].*[)\]）］]`)
+	notLetter = lazy.Regexp(`[^a-z]+`)
 	// otherAddress matches the remark in a heading such as "Email (recovery)".
-	otherAddress = regexp.MustCompile(`\b(recovery|personal|private|home|secondary|alternat\w+|backup|manager|supervisor|contact|other|` +
+	otherAddress = lazy.Regexp(`\b(recovery|personal|private|home|secondary|alternat\w+|backup|manager|supervisor|contact|other|` +
 		`khoi phuc|ca nhan|phu|du phong|quan ly|lien he|khac)\b`)
 )
 
 // key returns a heading's letters without case, diacritics and remarks. The templates of Entra ID
 // end some headings with "Required".
 func key(heading string) string {
-	return strings.TrimSuffix(notLetter.ReplaceAllString(mime.FoldText(remark.ReplaceAllString(heading, "")), ""), "required")
+	return strings.TrimSuffix(notLetter().ReplaceAllString(mime.FoldText(remark().ReplaceAllString(heading, "")), ""), "required")
 }
 
 func oneOf(word, words string) bool { return strings.Contains(" "+words+" ", " "+word+" ") }
@@ -142,12 +142,12 @@ func (h headings) rank(column, key string) int { return strings.Index(" "+h[colu
 func (h headings) find(rows []row) int {
 	best, most := -1, 0
 	for i, r := range rows[:min(len(rows), sampleRows)] {
-		if slices.ContainsFunc(r.cells, loneAddress.MatchString) {
+		if slices.ContainsFunc(r.cells, loneAddress().MatchString) {
 			break
 		}
 		n := 0
 		for _, cell := range r.cells {
-			if h.column(cell) != "" && !strings.ContainsAny(remark.ReplaceAllString(cell, ""), separators+"@") {
+			if h.column(cell) != "" && !strings.ContainsAny(remark().ReplaceAllString(cell, ""), separators+"@") {
 				n++
 			}
 		}

@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -17,7 +17,7 @@ import (
 const maxJSONValues = 2_000_000
 
 var (
-	jsonStart = regexp.MustCompile(`^\s*(\[\s*)?\{\s*"`)
+	jsonStart = lazy.Regexp(`^\s*(\[\s*)?\{\s*"`)
 	errJSON   = i18n.Errorf(store.ErrInvalid, "lists.file-json", "the file is not a complete JSON list of users, or is too large: export the users as CSV")
 )
 

@@ -3,12 +3,12 @@ package listfile
 import (
 	"bytes"
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/textfile"
@@ -25,7 +25,7 @@ var memberHeadings = headings{
 const leftWords = "unsubscribed unconfirmed blocklisted blacklisted banned bounced bouncing cleaned invited huydangky dahuydangky"
 
 // lineComment matches a line up to a "#" that follows white space outside quotation marks.
-var lineComment = regexp.MustCompile(`^((?:"[^"]*"|[^"])*?)\s#(?:\s|[^@]*$)`)
+var lineComment = lazy.Regexp(`^((?:"[^"]*"|[^"])*?)\s#(?:\s|[^@]*$)`)
 
 // ReadAddresses reads a list of addresses: lines with names and comments, CSV with or without a
 // header, or a workbook. Unlike the other readers, it fails at the first entry that it does not
@@ -133,7 +133,7 @@ func addressesInLines(lines []string) (all []string, err error) {
 		if isNote(line) {
 			continue
 		}
-		if m := lineComment.FindStringSubmatch(line); m != nil && hasAt(m[1]) {
+		if m := lineComment().FindStringSubmatch(line); m != nil && hasAt(m[1]) {
 			line = m[1]
 		}
 		if strings.HasPrefix(input.Trim(line), ";") && hasAt(line) { // a comment in some programs
@@ -182,7 +182,7 @@ func (t *table) addressColumn() (int, error) {
 		return slices.IndexFunc(t.rows[0].cells, hasAt), nil
 	}
 	found := slices.DeleteFunc(t.indexes(colEmail), func(i int) bool {
-		return !t.some(i, hasAt) || otherAddress.MatchString(mime.FoldText(remark.FindString(t.headings[i])))
+		return !t.some(i, hasAt) || otherAddress().MatchString(mime.FoldText(remark().FindString(t.headings[i])))
 	})
 	slices.SortStableFunc(found, func(i, j int) int {
 		return memberHeadings.rank(colEmail, t.keys[i]) - memberHeadings.rank(colEmail, t.keys[j])

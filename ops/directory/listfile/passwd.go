@@ -1,19 +1,19 @@
 package listfile
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
 )
 
 var (
-	passwdForm   = regexp.MustCompile(`^[^\s:,;"|]+:([{$!*]|[^\s:]*:)`)
-	quotaField   = regexp.MustCompile(`userdb_quota_(?:rule\d*=\*:(\S+)|(\S+))`)
-	nologinField = regexp.MustCompile(`(^|\s)nologin(=y(es)?)?(\s|$)`)
-	daysForm     = regexp.MustCompile(`^\d+$`)
+	passwdForm   = lazy.Regexp(`^[^\s:,;"|]+:([{$!*]|[^\s:]*:)`)
+	quotaField   = lazy.Regexp(`userdb_quota_(?:rule\d*=\*:(\S+)|(\S+))`)
+	nologinField = lazy.Regexp(`(^|\s)nologin(=y(es)?)?(\s|$)`)
+	daysForm     = lazy.Regexp(`^\d+$`)
 )
 
 // readPasswd reads Dovecot's passwd-file: user:password:uid:gid:gecos:home:shell:extra fields.
@@ -31,11 +31,11 @@ func passwdAccount(number int, line string, trustName bool) Account {
 	var fields [8]string
 	copy(fields[:], strings.SplitN(line, ":", len(fields)))
 	a := Account{Entry: Entry{Line: number, Address: fields[0]}}
-	if !daysForm.MatchString(fields[4]) { // shadow(5) has the password's greatest age there
+	if !daysForm().MatchString(fields[4]) { // shadow(5) has the password's greatest age there
 		a.Name, _, _ = strings.Cut(fields[4], ",")
 	}
-	password := lockPrefix.ReplaceAllString(fields[1], "")
-	if password != fields[1] || nologinField.MatchString(fields[7]) {
+	password := lockPrefix().ReplaceAllString(fields[1], "")
+	if password != fields[1] || nologinField().MatchString(fields[7]) {
 		a.Suspended = new(true)
 	}
 	switch plain, ok := foreign.Plain(password); {
@@ -49,7 +49,7 @@ func passwdAccount(number int, line string, trustName bool) Account {
 		a.setHash(password, "")
 	}
 	a.fail(checkName(a.Name, trustName))
-	for _, m := range quotaField.FindAllStringSubmatch(fields[7], -1) {
+	for _, m := range quotaField().FindAllStringSubmatch(fields[7], -1) {
 		for limit := range strings.SplitSeq(m[1]+m[2], ":") {
 			a.fail(a.setDovecotLimit(limit))
 		}

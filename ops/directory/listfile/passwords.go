@@ -2,7 +2,6 @@ package listfile
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -25,26 +24,26 @@ const fillerWords = "password passwd pwd value is was be has been for security p
 
 var (
 	// maskForm matches a row of masking characters, the markers of shadow files, and words in brackets.
-	maskForm = regexp.MustCompile(`(?i)^[*•●○◦∙·⋅■□▪▫◆★∗＊⁎✱█x×#?!._\x{2010}-\x{2015}\x{FFFD} -]+$|^\*(LK|NP|LOCKED)\*$|^\\N$|` +
+	maskForm = lazy.Regexp(`(?i)^[*•●○◦∙·⋅■□▪▫◆★∗＊⁎✱█x×#?!._\x{2010}-\x{2015}\x{FFFD} -]+$|^\*(LK|NP|LOCKED)\*$|^\\N$|` +
 		`^(~+|\++|=+|@+|\$+|%[a-z_]+%|\$\{\w+\})$|` +
 		`^[<(\[{*«]+[\pL /_-]+[>)\]}*»]+$`)
 	wordsForm = lazy.Regexp(`^[$_]*\pL[\pL /._-]*$`)
 	// partMask matches a password of which only some characters are shown.
-	partMask = regexp.MustCompile(`\*{4}|[•●]{2}`)
-	computed = regexp.MustCompile(`^(\d[.,]\d+E\+\d+|#(NAME\?|VALUE!|REF!|N/A|DIV/0!|NUM!|NULL!|SPILL!|#+))$`)
+	partMask = lazy.Regexp(`\*{4}|[•●]{2}`)
+	computed = lazy.Regexp(`^(\d[.,]\d+E\+\d+|#(NAME\?|VALUE!|REF!|N/A|DIV/0!|NUM!|NULL!|SPILL!|#+))$`)
 	// desForm matches the traditional crypt(3). Its last character encodes only four bits.
-	desForm = regexp.MustCompile(`^[./0-9A-Za-z]{12}[.26AEIMQUYcgkosw]$`)
+	desForm = lazy.Regexp(`^[./0-9A-Za-z]{12}[.26AEIMQUYcgkosw]$`)
 	// lockPrefix is what usermod, FreeBSD and cPanel put before the hash of a suspended user.
-	lockPrefix = regexp.MustCompile(`^(!+|\*LOCKED\*|\*LK\*)+`)
+	lockPrefix = lazy.Regexp(`^(!+|\*LOCKED\*|\*LK\*)+`)
 )
 
 // isPlaceholder reports whether a cell stands for a password that the file does not reveal.
 func isPlaceholder(cell string) bool {
-	return maskForm.MatchString(cell) || dotNetType.MatchString(cell) || wordsForm().MatchString(cell) && isPlaceholderPhrase(cell)
+	return maskForm().MatchString(cell) || dotNetType().MatchString(cell) || wordsForm().MatchString(cell) && isPlaceholderPhrase(cell)
 }
 
 func isPlaceholderPhrase(cell string) bool {
-	words := slices.DeleteFunc(notLetter.Split(mime.FoldText(cell), -1), func(w string) bool { return oneOf(w, fillerWords) })
+	words := slices.DeleteFunc(notLetter().Split(mime.FoldText(cell), -1), func(w string) bool { return oneOf(w, fillerWords) })
 	return oneOf(key(cell), placeholderWords) || oneOf(strings.Join(words, ""), placeholderWords)
 }
 
@@ -60,15 +59,15 @@ const (
 	unknownScheme = "?"
 )
 
-var notAlphanumeric = regexp.MustCompile(`[^a-z0-9]+`)
+var notAlphanumeric = lazy.Regexp(`[^a-z0-9]+`)
 
 func schemeNamed(name string) string {
-	return hashFunctions[notAlphanumeric.ReplaceAllString(mime.FoldText(name), "")]
+	return hashFunctions[notAlphanumeric().ReplaceAllString(mime.FoldText(name), "")]
 }
 
 // findScheme learns what the column of passwords holds as a whole.
 func (t *accountTable) findScheme() {
-	said := remark.FindString(cmp.Or(t.heading(colHash), t.heading(colPassword))) // as in "Password (MD5)"
+	said := remark().FindString(cmp.Or(t.heading(colHash), t.heading(colPassword))) // as in "Password (MD5)"
 	if t.scheme = schemeNamed(said); t.scheme == "" && oneOf(key(strings.Trim(said, "()[]")), "hash hashed encrypted mahoa damahoa bam") {
 		t.scheme = unknownScheme
 	}
@@ -77,9 +76,9 @@ func (t *accountTable) findScheme() {
 	different := map[string]bool{}
 	filled, hashes := t.count(i, func(cell string) bool {
 		different[cell] = true
-		return desForm.MatchString(cell) || foreign.LooksHashed(cell) && !strings.HasPrefix(cell, "{PLAIN}")
+		return desForm().MatchString(cell) || foreign.LooksHashed(cell) && !strings.HasPrefix(cell, "{PLAIN}")
 	})
-	t.desCrypt = hashes == filled && (len(different) >= 4 || t.some(i, func(cell string) bool { return !desForm.MatchString(cell) }))
+	t.desCrypt = hashes == filled && (len(different) >= 4 || t.some(i, func(cell string) bool { return !desForm().MatchString(cell) }))
 }
 
 // readPassword sets the password or the hash of an account, or neither if the file has none that is usable.
@@ -93,10 +92,10 @@ func (t *accountTable) readPassword(a *Account, r row) {
 	}
 	switch cell := t.raw(r, colPassword); {
 	case cell == "":
-	case computed.MatchString(cell) || slices.Contains(r.converted, slices.Index(t.columns, colPassword)):
+	case computed().MatchString(cell) || slices.Contains(r.converted, slices.Index(t.columns, colPassword)):
 		a.fail(i18n.Errorf(nil, "lists.password-converted",
 			"the spreadsheet converted the password to a number or formula: format the column as text and enter it again"))
-	case t.desCrypt && desForm.MatchString(cell):
+	case t.desCrypt && desForm().MatchString(cell):
 		a.warn(errOpaquePassword)
 	case t.has(colHash): // the scheme is about that column
 		a.setPassword(cell, "")
@@ -115,7 +114,7 @@ var (
 // the file names it elsewhere.
 func (a *Account) setPassword(cell, scheme string) {
 	plain, marked := foreign.Plain(cell)
-	unlocked := foreign.Unwrap(lockPrefix.ReplaceAllString(cell, ""))
+	unlocked := foreign.Unwrap(lockPrefix().ReplaceAllString(cell, ""))
 	switch {
 	case marked:
 		a.setPlain(plain)
@@ -125,7 +124,7 @@ func (a *Account) setPassword(cell, scheme string) {
 		a.setHash(cell, scheme)
 	case isPlaceholder(cell):
 		a.note(errPlaceholder)
-	case foreign.LooksOpaque(unlocked) || partMask.MatchString(cell):
+	case foreign.LooksOpaque(unlocked) || partMask().MatchString(cell):
 		a.warn(errOpaquePassword)
 	default:
 		a.Password = cell
@@ -143,17 +142,17 @@ func (a *Account) setPlain(password string) {
 // setHash reads a cell that is not a password. Whether the hash can be verified is checked only when
 // an account is created with it.
 func (a *Account) setHash(cell, scheme string) {
-	hash := foreign.Unwrap(lockPrefix.ReplaceAllString(cell, ""))
+	hash := foreign.Unwrap(lockPrefix().ReplaceAllString(cell, ""))
 	switch {
 	case isPlaceholder(cell):
 		a.note(errPlaceholder)
 		return
-	case lockPrefix.MatchString(cell):
+	case lockPrefix().MatchString(cell):
 		a.Suspended = new(true)
 	}
 	switch {
 	case foreign.LooksHashed(hash):
-	case scheme == unknownScheme && foreign.DigestScheme(hash) == "", scheme == "CRYPT" && desForm.MatchString(hash),
+	case scheme == unknownScheme && foreign.DigestScheme(hash) == "", scheme == "CRYPT" && desForm().MatchString(hash),
 		oneOf(scheme, "PLAIN-MD5 SHA1 SHA256 SHA512") && foreign.DigestScheme(hash) != scheme: // no password would match it
 		a.warn(errOpaquePassword)
 		return

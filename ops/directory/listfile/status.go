@@ -1,12 +1,12 @@
 package listfile
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // status is what a cell of colSuspended or colActive says.
@@ -36,17 +36,17 @@ const (
 // isYes reports whether a cell says yes. Without its diacritics, "đúng" would also be "dừng" (stopped).
 func isYes(cell string) bool { return oneOf(word(cell), yesWords) || strings.EqualFold(cell, "đúng") }
 
-var zeroDate = regexp.MustCompile(`^(0000-00-00|0001-01-01|0?1/0?1/0001)`)
+var zeroDate = lazy.Regexp(`^(0000-00-00|0001-01-01|0?1/0?1/0001)`)
 
 // isAbsent reports whether a cell is empty, or says no or nothing in another way.
 func isAbsent(cell string) bool {
-	return cell == "" || oneOf(word(cell), noWords+` - null $null \n none n/a {}`) || zeroDate.MatchString(cell)
+	return cell == "" || oneOf(word(cell), noWords+` - null $null \n none n/a {}`) || zeroDate().MatchString(cell)
 }
 
 // statusOf reads a cell of colSuspended or colActive. A remark, as in "Suspended (by admin)", does
 // not count.
 func statusOf(column, cell string) status {
-	switch w := word(remark.ReplaceAllString(cell, "")); {
+	switch w := word(remark().ReplaceAllString(cell, "")); {
 	case cell == "":
 		return statusEmpty
 	case isYes(cell) && column == colSuspended, oneOf(w, noWords) && column != colSuspended, oneOf(w, suspendedWords):
@@ -118,21 +118,21 @@ const (
 )
 
 // systemAddress matches Exchange's own mailboxes in an export that has no column of kinds.
-var systemAddress = regexp.MustCompile(`(?i)^(DiscoverySearchMailbox ?\{|SystemMailbox\{|HealthMailbox[[:xdigit:]]{32}@|(FederatedEmail|Migration)\.[[:xdigit:]-]{36}@)`)
+var systemAddress = lazy.Regexp(`(?i)^(DiscoverySearchMailbox ?\{|SystemMailbox\{|HealthMailbox[[:xdigit:]]{32}@|(FederatedEmail|Migration)\.[[:xdigit:]-]{36}@)`)
 
 // readKind skips the rows that are not mailboxes to create.
 func (t *accountTable) readKind(a *Account, r row) {
 	says := func(column string, match func(string) bool) bool {
 		return slices.ContainsFunc(t.indexes(column), func(i int) bool { return match(r.at(i)) })
 	}
-	kind := word(remark.ReplaceAllString(t.cell(r, colKind), "")) // as in "User (Archive)"
+	kind := word(remark().ReplaceAllString(t.cell(r, colKind), "")) // as in "User (Archive)"
 	switch {
 	case says(colDeleted, func(cell string) bool { return !isAbsent(cell) }):
 		a.fail(errDeleted)
 	case kind == "guestmailuser", oneOf(word(t.cell(r, colUserType)), "guest khach"),
 		strings.Contains(strings.ToUpper(t.cell(r, colAddress)+t.cell(r, colUPN)), "#EXT#@"):
 		a.fail(i18n.Errorf(ErrSkipped, "lists.guest", "skipped: the user is a guest from another organization"))
-	case oneOf(kind, systemKinds), says(colSystem, isYes), systemAddress.MatchString(a.Address):
+	case oneOf(kind, systemKinds), says(colSystem, isYes), systemAddress().MatchString(a.Address):
 		a.fail(i18n.Errorf(ErrSkipped, "lists.system-mailbox", "skipped: this is a system mailbox of the old server"))
 	case oneOf(kind, otherKinds), strings.HasSuffix(kind, "group"):
 		a.fail(i18n.Errorf(ErrSkipped, "lists.not-a-mailbox", "skipped: this is a group, alias or contact, not a mailbox"))

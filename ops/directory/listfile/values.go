@@ -2,18 +2,18 @@ package listfile
 
 import (
 	"cmp"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
 
-var headingUnit = regexp.MustCompile(`[ _(\[]([kmgt]i?b|b)(?:ytes?)?[)\]]?$`)
+var headingUnit = lazy.Regexp(`[ _(\[]([kmgt]i?b|b)(?:ytes?)?[)\]]?$`)
 
 // oneLine replaces line breaks and other kinds of spaces.
 func oneLine(s string) string {
@@ -57,7 +57,7 @@ func sizeIn(unit string) func(string) (int64, error) {
 
 // unitOf is the unit in a heading such as "Quota (MB)".
 func unitOf(heading string) string {
-	if m := headingUnit.FindStringSubmatch(mime.FoldText(heading)); m != nil {
+	if m := headingUnit().FindStringSubmatch(mime.FoldText(heading)); m != nil {
 		return m[1]
 	}
 	return ""

@@ -2,11 +2,11 @@ package listfile
 
 import (
 	"encoding/csv"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -79,7 +79,7 @@ func write(rows [][]string, s Separator) string {
 	w.Comma, w.UseCRLF = rune(s), true
 	for _, cells := range rows {
 		for i := range cells {
-			cells[i] = formula.ReplaceAllString(cells[i], "$1'$2")
+			cells[i] = formula().ReplaceAllString(cells[i], "$1'$2")
 		}
 	}
 	_ = w.WriteAll(rows) // a Builder does not fail
@@ -89,8 +89,8 @@ func write(rows [][]string, s Separator) string {
 // An apostrophe keeps a spreadsheet from running a cell as a formula. One that expects the other separator begins cells behind that, too.
 // "#" is here because it would make a comment of a line.
 var (
-	formula        = regexp.MustCompile(`(^|[,;])([ "]*[-=+@#'])`)
-	escapedFormula = regexp.MustCompile(`(^|[,;])'([ "]*[-=+@#'])`)
+	formula        = lazy.Regexp(`(^|[,;])([ "]*[-=+@#'])`)
+	escapedFormula = lazy.Regexp(`(^|[,;])'([ "]*[-=+@#'])`)
 )
 
-func unescapeFormula(cell string) string { return escapedFormula.ReplaceAllString(cell, "$1$2") }
+func unescapeFormula(cell string) string { return escapedFormula().ReplaceAllString(cell, "$1$2") }

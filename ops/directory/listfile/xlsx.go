@@ -2,7 +2,6 @@ package listfile
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -85,7 +85,7 @@ func (s sheet) table(known headings) *table { return newTable("xlsx", slices.Clo
 func (s sheet) mayBeList(known headings) bool {
 	t := s.table(known)
 	return len(t.rows) > 0 && (t.has(colUser) || t.has(colEmail) || t.has(colTargets) || t.has(colPassword)) ||
-		slices.ContainsFunc(s.rows, func(r row) bool { return slices.ContainsFunc(r.cells, loneAddress.MatchString) })
+		slices.ContainsFunc(s.rows, func(r row) bool { return slices.ContainsFunc(r.cells, loneAddress().MatchString) })
 }
 
 // clean repairs text in legacy fonts, and then trims the cells as in CSV. The order matters: the
@@ -170,9 +170,9 @@ func readSheet(f *excelize.File, name string, budget *int) (rows []row, err erro
 }
 
 var (
-	integerForm   = regexp.MustCompile(`^\d{1,15}$`) // Excel keeps 15 digits
-	shownInteger  = regexp.MustCompile(`^(\d+|\d(\.\d+)?E\+\d+)$`)
-	groupedNumber = regexp.MustCompile(`^[\d,.\s]+$`)
+	integerForm   = lazy.Regexp(`^\d{1,15}$`) // Excel keeps 15 digits
+	shownInteger  = lazy.Regexp(`^(\d+|\d(\.\d+)?E\+\d+)$`)
+	groupedNumber = lazy.Regexp(`^[\d,.\s]+$`)
 )
 
 // mergeValues chooses for each cell between what Excel shows and what it stores.
@@ -184,12 +184,12 @@ func mergeValues(line int, shown, stored []string) row {
 		switch {
 		case err != nil || text == value:
 			r.cells[i] = value
-		case integerForm.MatchString(value) && shownInteger.MatchString(text):
+		case integerForm().MatchString(value) && shownInteger().MatchString(text):
 			r.cells[i] = value
 			if strings.TrimLeft(text, "0") == value { // a format with leading zeros
 				r.cells[i] = text
 			}
-		case text == "" || groupedNumber.MatchString(text):
+		case text == "" || groupedNumber().MatchString(text):
 			r.cells[i], r.converted = value, append(r.converted, i)
 		default: // a date, a percentage, TRUE or FALSE, or a number with a unit
 			r.cells[i], r.converted = text, append(r.converted, i)

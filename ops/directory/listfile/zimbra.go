@@ -2,11 +2,11 @@ package listfile
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/input"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // zimbraDownloadHeadings name the columns of the CSV file that Zimbra's admin console downloads.
@@ -14,10 +14,10 @@ import (
 var zimbraDownloadHeadings = []string{"address", "zimbraId", "mailbox type", "displayName", "zimbraAccountStatus", "zimbraCOSId",
 	"description", "zimbraLastLogonTimestamp"}
 
-var uuidForm = regexp.MustCompile(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+var uuidForm = lazy.Regexp(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
 
 func (t *table) isZimbraDownload() bool {
-	return t.most(1, uuidForm.MatchString) && t.most(2, func(cell string) bool { return oneOf(word(cell), "account calresource dl alias domain cos") })
+	return t.most(1, uuidForm().MatchString) && t.most(2, func(cell string) bool { return oneOf(word(cell), "account calresource dl alias domain cos") })
 }
 
 // zmprovAttribute is an attribute that is read from the output of zmprov, and the heading that it gets.
@@ -33,10 +33,10 @@ var (
 		{name: "zimbraIsSystemAccount"}, {name: "zimbraIsExternalVirtualAccount"}}
 	zmprovListAttributes = []zmprovAttribute{{"zimbraMailForwardingAddress", "members", true}, {"description", "description", false}}
 
-	zmprovStart = regexp.MustCompile(`(?i)^# (name|distributionList) (\S+@\S+)( memberCount=\d+)?$`)
-	zmprovValue = regexp.MustCompile(`^([A-Za-z]\w*)::? ?(.*)$`)
+	zmprovStart = lazy.Regexp(`(?i)^# (name|distributionList) (\S+@\S+)( memberCount=\d+)?$`)
+	zmprovValue = lazy.Regexp(`^([A-Za-z]\w*)::? ?(.*)$`)
 	// zmprovFreeText matches the attributes whose values are several lines of a user's own text.
-	zmprovFreeText = regexp.MustCompile(`(?i)^zimbra\w*(Signature|SignatureHTML|SieveScript|Reply|Notes)$`)
+	zmprovFreeText = lazy.Regexp(`(?i)^zimbra\w*(Signature|SignatureHTML|SieveScript|Reply|Notes)$`)
 )
 
 // isZmprov reports whether text is the output of "zmprov ga", "zmprov gaa -v" or "zmprov gdl".
@@ -44,9 +44,9 @@ func isZmprov(text string) bool {
 	begun := false
 	for line := range strings.Lines(text) {
 		if line = input.Trim(line); begun && !isNote(line) {
-			return zmprovValue.MatchString(line)
+			return zmprovValue().MatchString(line)
 		}
-		begun = begun || zmprovStart.MatchString(line)
+		begun = begun || zmprovStart().MatchString(line)
 	}
 	return false
 }
@@ -59,17 +59,17 @@ func readZmprov(text string, attributes []zmprovAttribute, known headings) *tabl
 	lastText := ""
 	for i, line := range strings.Split(text, "\n") {
 		line = input.Trim(line)
-		if m := zmprovStart.FindStringSubmatch(line); m != nil {
+		if m := zmprovStart().FindStringSubmatch(line); m != nil {
 			kind := map[string]string{"name": "account", "distributionlist": "group"}[strings.ToLower(m[1])]
 			t.rows = append(t.rows, row{line: i + 1, cells: append([]string{m[2], kind}, make([]string, len(attributes))...)})
 			lastText = ""
 			continue
 		}
-		m := zmprovValue.FindStringSubmatch(line)
+		m := zmprovValue().FindStringSubmatch(line)
 		if m == nil || len(t.rows) == 0 || strings.ToLower(m[1]) < lastText {
 			continue
 		}
-		if zmprovFreeText.MatchString(m[1]) {
+		if zmprovFreeText().MatchString(m[1]) {
 			lastText = strings.ToLower(m[1])
 		}
 		if at := slices.IndexFunc(attributes, func(a zmprovAttribute) bool { return strings.EqualFold(a.name, m[1]) }); at >= 0 {

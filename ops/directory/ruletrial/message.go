@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
-	"regexp"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/textfile"
@@ -46,7 +46,7 @@ func Envelope(r admin.RuleTrial) (*filter.Message, error) {
 }
 
 // firstField is how a message begins: with a header field, or the line that an mbox has above it.
-var firstField = regexp.MustCompile(`^([!-9;-~]+[ \t]*:|>?From )`)
+var firstField = lazy.Regexp(`^([!-9;-~]+[ \t]*:|>?From )`)
 
 // Saved reads a message as it would come in, whatever saved it. What does not begin as a message is refused: rules would find nothing in it, and
 // that would look like a verdict.
@@ -60,7 +60,7 @@ func Saved(in io.Reader, name string) (io.Reader, error) {
 	switch {
 	case len(start) == 0:
 		return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-empty", "%s is empty", name)
-	case firstField.Match(fields): // lines above it came by copying
+	case firstField().Match(fields): // lines above it came by copying
 		_, err = r.Discard(len(start) - len(fields))
 		return r, err
 	case len(fields) < len(start) && bytes.IndexByte(start, 0) < 0: // it has no header at all

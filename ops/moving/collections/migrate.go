@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"net/http"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/calendar"
@@ -173,12 +173,12 @@ func (m *migration) store(ctx context.Context, objects []admin.CalendarObject) (
 
 const maxDescriptionBytes = 1000
 
-var hexColor = regexp.MustCompile(`#[0-9A-Fa-f]{3,8}`)
+var hexColor = lazy.Regexp(`#[0-9A-Fa-f]{3,8}`)
 
 // calendarProperties leaves out what the node would refuse, so that the events still arrive.
 func (m *migration) calendarProperties() *admin.CalendarProperties {
 	from := m.from
-	p := &admin.CalendarProperties{Name: m.Name, Color: hexColor.FindString(from.Color), Transparent: from.Transparent != nil,
+	p := &admin.CalendarProperties{Name: m.Name, Color: hexColor().FindString(from.Color), Transparent: from.Transparent != nil,
 		Description: plaintext.Truncate(from.CalendarDescription, maxDescriptionBytes)}
 	if order, err := strconv.ParseUint(strings.TrimSpace(from.Order), 10, 31); err == nil {
 		p.Order = int(order)

@@ -8,10 +8,10 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/moving/internal/unpack"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/textfile"
@@ -127,7 +127,7 @@ func isBlank(line []byte) bool { return len(bytes.TrimRight(line, "\r\n")) == 0 
 
 // headerLine matches the beginning of a header field, or the quoted separator that some programs
 // write above the header.
-var headerLine = regexp.MustCompile(`^([!-9;-~]+[ \t]*:|>From )`)
+var headerLine = lazy.Regexp(`^([!-9;-~]+[ \t]*:|>From )`)
 
 // mailFields are the header fields that distinguish a message from other text with colons.
 var mailFields = []string{
@@ -153,7 +153,7 @@ func looksLikeMail(text []byte, fields int) bool {
 	if bytes.ContainsFunc(first, func(r rune) bool { return r < '\t' }) || isCalendarOrContact(text) {
 		return false
 	}
-	if !headerLine.Match(first) && !bytes.HasPrefix(first, fromLine) {
+	if !headerLine().Match(first) && !bytes.HasPrefix(first, fromLine) {
 		fields++
 	}
 	return len(mailFieldsIn(text)) >= fields
@@ -169,9 +169,9 @@ func whyNotMail(e *entry) string {
 
 const calendarLeftOut = "left out a calendar entry or contact"
 
-var calendarOrContact = regexp.MustCompile(`(?i)^BEGIN:(VCARD|VCALENDAR|VJOURNAL|VEVENT|VTODO|VNOTE)\b`)
+var calendarOrContact = lazy.Regexp(`(?i)^BEGIN:(VCARD|VCALENDAR|VJOURNAL|VEVENT|VTODO|VNOTE)\b`)
 
-func isCalendarOrContact(text []byte) bool { return calendarOrContact.Match(text) }
+func isCalendarOrContact(text []byte) bool { return calendarOrContact().Match(text) }
 
 func extension(name string) string { return strings.ToLower(filepath.Ext(name)) }
 

@@ -112,7 +112,7 @@ func readMessageFile(file messageFile) (*found, statusSource) {
 		m.Problem = whyNotMail(file.entry)
 	case len(file.attachments) > 0:
 		m.reattach(start, file.attachments)
-	case !headerLine.Match(start) && countSeparators(start) > 1:
+	case !headerLine().Match(start) && countSeparators(start) > 1:
 		m.Doubt = "this file seems to hold several messages, but was imported as one; rename it to NAME.mbox"
 	}
 	if m.Problem != "" {

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/moving"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
@@ -81,7 +81,7 @@ func isOrganizerItem(e *entry, inOrganizerFolder bool) bool {
 	header := mime.ParseHeader(headerOf(text))
 	contentType, addressed := strings.ToLower(header.Get("Content-Type")), header.Get("To") != ""
 	switch {
-	case inOrganizerFolder && calendarOrContactInside.Match(text):
+	case inOrganizerFolder && calendarOrContactInside().Match(text):
 		return true
 	case header.Get("Received") != "":
 		return false
@@ -91,7 +91,7 @@ func isOrganizerItem(e *entry, inOrganizerFolder bool) bool {
 	return !addressed && (inOrganizerFolder || strings.HasPrefix(contentType, "text/calendar"))
 }
 
-var calendarOrContactInside = regexp.MustCompile(`(?im)^BEGIN:(VCARD|VCALENDAR)$`)
+var calendarOrContactInside = lazy.Regexp(`(?im)^BEGIN:(VCARD|VCALENDAR)$`)
 
 type kerioRecord struct {
 	record

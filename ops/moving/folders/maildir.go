@@ -6,12 +6,12 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/moving"
 	"github.com/quorumail/quorumail/ops/moving/internal/uidl"
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -57,11 +57,11 @@ func (w *walker) maildir(dir *entry, files listing, in folder) (rest listing) {
 }
 
 // infoPart is the end of a file's name that holds the flags. Systems that allow no ":" there have another character.
-var infoPart = regexp.MustCompile("[:;!_\\-\uf022\uf03a]2,([A-Za-z]*)$")
+var infoPart = lazy.Regexp("[:;!_\\-\uf022\uf03a]2,([A-Za-z]*)$")
 
 // baseOf is the part of a file's name that stays: neither the flags, nor the size that some servers add.
 func baseOf(name string) string {
-	if at := infoPart.FindStringIndex(name); at != nil {
+	if at := infoPart().FindStringIndex(name); at != nil {
 		name = name[:at[0]]
 	}
 	base, _, _ := strings.Cut(name, ",")
@@ -89,7 +89,7 @@ func maildirFiles(dir listing) (files []maildirFile, err error) {
 				continue
 			}
 			f := maildirFile{entry: e, base: baseOf(e.name), marked: sub.name == "cur"}
-			if info := infoPart.FindStringSubmatch(e.name); info != nil {
+			if info := infoPart().FindStringSubmatch(e.name); info != nil {
 				f.info, f.marked = info[1], false
 			}
 			files = append(files, f)
@@ -168,7 +168,7 @@ func (f maildirFile) read(exact bool) (m *found, formerDigest digest) {
 	if f.marked && f.readMarks(m) {
 		return nil, formerDigest
 	}
-	if size := sizeInName.FindStringSubmatch(f.name); size != nil {
+	if size := sizeInName().FindStringSubmatch(f.name); size != nil {
 		if recorded, _ := strconv.ParseInt(size[1], 10, 64); max(m.Size, f.size) < recorded {
 			m.Doubt = "the file is shorter than its name says, so the message may be truncated"
 		}
@@ -177,7 +177,7 @@ func (f maildirFile) read(exact bool) (m *found, formerDigest digest) {
 	return m, formerDigest
 }
 
-var sizeInName = regexp.MustCompile(`,S=(\d+)`)
+var sizeInName = lazy.Regexp(`,S=(\d+)`)
 
 // needsRepair reports whether a message has a byte-order mark, or lines that all end in CR or in
 // CR CR LF.

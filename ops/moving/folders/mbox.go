@@ -142,7 +142,7 @@ func readMboxMessage(e *entry, f io.ReaderAt, n int, s span) *mboxMessage {
 		return nil
 	case isCalendarOrContact(start):
 		m.Problem, m.Note = calendarLeftOut, true
-	case !looksLikeMail(start, 1) && (s.head == "" || !headerLine.Match(start)):
+	case !looksLikeMail(start, 1) && (s.head == "" || !headerLine().Match(start)):
 		m.Problem = errNotMessage.Error()
 	case marks.partial:
 		m.Doubt = partialDownload

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/moving"
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/protocol/textfile"
@@ -74,7 +74,7 @@ func (f folder) plus(dir string) folder {
 }
 
 // readpstDuplicate matches the name that readpst gives the second folder with the same name.
-var readpstDuplicate = regexp.MustCompile(`^(.+)\.mbox0*([1-9][0-9]*)$`)
+var readpstDuplicate = lazy.Regexp(`^(.+)\.mbox0*([1-9][0-9]*)$`)
 
 var eudoraNames = map[string]string{"in.mbx": inbox, "out.mbx": "Sent"}
 
@@ -90,7 +90,7 @@ func (f folder) mbox(e *entry, account string) folder {
 		name = inbox
 	}
 	out := f.own(cmp.Or(eudoraNames[strings.ToLower(file)], name), name)
-	if m := readpstDuplicate.FindStringSubmatch(file); m != nil {
+	if m := readpstDuplicate().FindStringSubmatch(file); m != nil {
 		out.name = f.join(fmt.Sprintf("%s (%s)", folderName(m[1]), m[2]), "").name
 	}
 	// readpst -r and -k put a folder's messages into the folder's own directory.

@@ -94,7 +94,7 @@ const maxReattachedBytes = 256 << 20
 
 // reattach puts back the attachments that readpst -S wrote to files such as "7-report.pdf".
 func (m *found) reattach(start []byte, attachments []*entry) {
-	match := boundaryParameter.FindStringSubmatch(mime.ParseHeader(headerOf(start)).Get("Content-Type"))
+	match := boundaryParameter().FindStringSubmatch(mime.ParseHeader(headerOf(start)).Get("Content-Type"))
 	size := m.Size
 	var names []string
 	for _, a := range attachments {

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/moving"
 	"github.com/quorumail/quorumail/ops/moving/internal/takeout"
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -57,7 +57,7 @@ func releasedFolders(folders []takeout.Folder, i int) (names []string) {
 	})
 }
 
-var releasedDate = regexp.MustCompile(`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun),? .*\d:\d\d.*\b(19|20)\d\d\b`)
+var releasedDate = lazy.Regexp(`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun),? .*\d:\d\d.*\b(19|20)\d\d\b`)
 
 // releasedSpans splits an mbox file as the first release did, and returns the spans by their start.
 func releasedSpans(ctx context.Context, f io.ReaderAt, size int64) (map[int64]span, error) {
@@ -76,9 +76,9 @@ func releasedSpans(ctx context.Context, f io.ReaderAt, size int64) (map[int64]sp
 			return nil, err
 		}
 		if at == 0 {
-			undated = !releasedDate.Match(line)
+			undated = !releasedDate().Match(line)
 		} else if err == nil && !(bytes.HasPrefix(line, fromLine) && (mayBegin || bytes.HasPrefix(line, []byte("From - "))) &&
-			(undated || releasedDate.Match(line)) && headerLine.Match(l.bytesAt(l.at, 200))) {
+			(undated || releasedDate().Match(line)) && headerLine().Match(l.bytesAt(l.at, 200))) {
 			if blank = 0; isBlank(line) {
 				blank = l.at - at
 			}

@@ -2,7 +2,6 @@ package folders
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -63,17 +62,17 @@ var (
 	// datedSeparator matches a sender and a date. UUCP appends "remote from HOST".
 	datedSeparator = lazy.Regexp(`^From ` + senderPattern + `\s*\b` + datePattern + `(\s+remote from \S+)?\s*$`)
 	// bareSeparator matches separators without a date, or with a date in another language.
-	bareSeparator = regexp.MustCompile(`^From(\s*|\s+(-(\s.*)?|(\S+@\S+|MAILER.DAEMON|<>)(\s.*\d:\d\d.*)?)\s*)$`)
+	bareSeparator = lazy.Regexp(`^From(\s*|\s+(-(\s.*)?|(\S+@\S+|MAILER.DAEMON|<>)(\s.*\d:\d\d.*)?)\s*)$`)
 	separatorDate = lazy.Regexp(`\b` + datePattern)
 	// patchSeparator is what git format-patch writes. Patches are often sent in message bodies.
-	patchSeparator = regexp.MustCompile(`^From [0-9a-f]{40,64} Mon Sep 17 00:00:00 2001`)
+	patchSeparator = lazy.Regexp(`^From [0-9a-f]{40,64} Mon Sep 17 00:00:00 2001`)
 )
 
 func (c candidate) dated() bool { return datedSeparator().MatchString(c.line) }
 
 // transported reports whether the header has fields that nobody types into a message body.
 func (c candidate) transported() bool {
-	if !headerLine.Match(c.rest) {
+	if !headerLine().Match(c.rest) {
 		return false
 	}
 	fields := mailFieldsIn(c.rest)
@@ -93,9 +92,9 @@ const (
 
 func (c candidate) style() fileStyle {
 	switch {
-	case patchSeparator.MatchString(c.line):
+	case patchSeparator().MatchString(c.line):
 		return stylePatch
-	case c.dated() || bareSeparator.MatchString(c.line):
+	case c.dated() || bareSeparator().MatchString(c.line):
 		return styleUsual
 	}
 	return styleOther
@@ -110,23 +109,23 @@ const (
 )
 
 // looseDate matches a separator whose sender or date has an unknown form, but also some sentences.
-var looseDate = regexp.MustCompile(`\d:\d\d.*\b(19|20)\d\d\b|\b(19|20)\d\d\b.*\d:\d\d`)
+var looseDate = lazy.Regexp(`\d:\d\d.*\b(19|20)\d\d\b|\b(19|20)\d\d\b.*\d:\d\d`)
 
 // oddSeparator matches a line that does not read like a sentence: a login alone, or a sender and
 // then something that ends in a number.
-var oddSeparator = regexp.MustCompile(`^From\s+([a-z0-9][\w-]*|\S+@\S+\s.*\d|\S+\s+(Mon|Tue|Wed|Thu|Fri|Sat|Sun)\b.*\d)\s*$`)
+var oddSeparator = lazy.Regexp(`^From\s+([a-z0-9][\w-]*|\S+@\S+\s.*\d|\S+\s+(Mon|Tue|Wed|Thu|Fri|Sat|Sun)\b.*\d)\s*$`)
 
 // verdict decides whether the candidate is a separator. The less the line looks like one, the more
 // the following lines must look like a header.
 func (c candidate) verdict(style fileStyle, afterBlank bool) verdict {
 	fields := 0
-	if headerLine.Match(c.rest) {
+	if headerLine().Match(c.rest) {
 		fields = len(mailFieldsIn(c.rest))
 	}
 	oneWord := len(strings.Fields(c.line)) == 2
 	separates := false
 	switch {
-	case patchSeparator.MatchString(c.line) && style != stylePatch:
+	case patchSeparator().MatchString(c.line) && style != stylePatch:
 		return isText
 	case c.dated():
 		rest := bytes.TrimLeft(c.rest, "\r\n")
@@ -136,17 +135,17 @@ func (c candidate) verdict(style fileStyle, afterBlank bool) verdict {
 		if !separates && afterBlank { // a quoted example, or a message that has lost its header
 			return isUnclear
 		}
-	case bareSeparator.MatchString(c.line):
+	case bareSeparator().MatchString(c.line):
 		separates = afterBlank && fields > 0 || fields > 2 || c.transported()
 	case oneWord && style == styleOther:
 		separates = afterBlank && fields > 0 || c.transported()
-	case oneWord || style == styleOther || looseDate.MatchString(c.line):
-		separates = c.transported() && (afterBlank || looseDate.MatchString(c.line))
+	case oneWord || style == styleOther || looseDate().MatchString(c.line):
+		separates = c.transported() && (afterBlank || looseDate().MatchString(c.line))
 	}
 	if separates {
 		return isSeparator
 	}
-	if c.transported() || afterBlank && fields > 1 && oddSeparator.MatchString(c.line) {
+	if c.transported() || afterBlank && fields > 1 && oddSeparator().MatchString(c.line) {
 		return isUnclear
 	}
 	return isText
@@ -175,7 +174,7 @@ func startsAsMbox(text []byte) bool {
 		return false
 	}
 	c := candidateIn(text)
-	return c.dated() || (bytes.HasPrefix(text, fromLine) || bareSeparator.MatchString(c.line)) && looksLikeMail(c.rest, 1)
+	return c.dated() || (bytes.HasPrefix(text, fromLine) || bareSeparator().MatchString(c.line)) && looksLikeMail(c.rest, 1)
 }
 
 // countSeparators counts the certain separators in a text, up to two.

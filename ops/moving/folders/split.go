@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -186,7 +187,7 @@ func (s *splitter) inspect(line []byte) {
 	}
 }
 
-var boundaryParameter = regexp.MustCompile(`(?i)^\s*multipart/.*\bboundary\s*=\s*(?:"([^"]+)"|([^\s;"]+))`)
+var boundaryParameter = lazy.Regexp(`(?i)^\s*multipart/.*\bboundary\s*=\s*(?:"([^"]+)"|([^\s;"]+))`)
 
 // begin starts the message whose separator is at a position.
 func (s *splitter) begin(at int64) {
@@ -198,7 +199,7 @@ func (s *splitter) begin(at int64) {
 	header := headerOf(c.rest)
 	fields := mime.ParseHeader(header)
 	s.own, s.cr, s.blank, s.boundary = fields.Get(movedField) != "", c.cr, 0, nil
-	if match := boundaryParameter.FindStringSubmatch(fields.Get("Content-Type")); match != nil && !s.own {
+	if match := boundaryParameter().FindStringSubmatch(fields.Get("Content-Type")); match != nil && !s.own {
 		s.boundary = []byte("--" + match[1] + match[2])
 	}
 	if length, err := strconv.ParseInt(fields.Get("Content-Length"), 10, 64); err == nil && !s.own && len(header) < len(c.rest) {
@@ -231,7 +232,7 @@ func (s *splitter) separates(at int64, between bool) bool {
 		return true
 	}
 	// Most sentences can be ruled out without reading a whole header.
-	if c := candidateIn(s.bytesAt(at, 2*maxLineStart)); !headerLine.Match(bytes.TrimLeft(c.rest, "\r\n")) && !c.dated() {
+	if c := candidateIn(s.bytesAt(at, 2*maxLineStart)); !headerLine().Match(bytes.TrimLeft(c.rest, "\r\n")) && !c.dated() {
 		return false
 	}
 	verdict := candidateIn(s.bytesAt(at, startBytes)).verdict(s.style, s.blank > 0)
@@ -301,7 +302,7 @@ func (s *splitter) mmdfMessage(at int64) error {
 			s.spans = append(s.spans, m)
 		}
 		// Some programs write only one delimiter between messages.
-		if err == nil && headerLine.Match(s.bytesAt(s.at, maxLineStart)) {
+		if err == nil && headerLine().Match(s.bytesAt(s.at, maxLineStart)) {
 			m = span{from: s.at, counted: true}
 			continue
 		}

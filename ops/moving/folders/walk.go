@@ -145,7 +145,7 @@ func (w *walker) subdirectory(ctx context.Context, dir *entry, siblings listing,
 		return nil
 	case isThunderbirdAccount(dir, inner):
 		in.imap = in.imap || filepath.Base(filepath.Dir(dir.path)) == "ImapMail"
-	case isZimbraDirectory(inner), zimbraChunk.MatchString(dir.name) && isZimbraDirectory(siblings.subdir(zimbraChunk.ReplaceAllString(dir.name, ""))):
+	case isZimbraDirectory(inner), zimbraChunk().MatchString(dir.name) && isZimbraDirectory(siblings.subdir(zimbraChunk().ReplaceAllString(dir.name, ""))):
 		in = in.zimbraChild(dir.name)
 	case dir.name == "new": // the first release took its parent for a Maildir
 		former := cmp.Or(in.key, inbox)

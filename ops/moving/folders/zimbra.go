@@ -3,11 +3,11 @@ package folders
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/textfile"
 	"github.com/quorumail/quorumail/store"
 )
@@ -16,20 +16,20 @@ import (
 const zimbraMeta = ".meta"
 
 var (
-	zimbraName = regexp.MustCompile(`^\d{10}(-.*)?\.eml$`)
+	zimbraName = lazy.Regexp(`^\d{10}(-.*)?\.eml$`)
 	// Zimbra starts a new directory after every 500 items: Inbox, Inbox!1, Inbox!2.
-	zimbraChunk = regexp.MustCompile(`![1-9]\d*$`)
+	zimbraChunk = lazy.Regexp(`![1-9]\d*$`)
 )
 
 func isZimbraDirectory(files listing) bool {
 	return slices.ContainsFunc(files, func(e *entry) bool {
-		return strings.HasSuffix(e.name, ".eml"+zimbraMeta) || zimbraName.MatchString(e.name)
+		return strings.HasSuffix(e.name, ".eml"+zimbraMeta) || zimbraName().MatchString(e.name)
 	})
 }
 
 // zimbraChild ignores the directory's number. It can differ between two exports of a message.
 func (f folder) zimbraChild(dir string) folder {
-	out := f.child(zimbraChunk.ReplaceAllString(dir, ""))
+	out := f.child(zimbraChunk().ReplaceAllString(dir, ""))
 	if former := f.child(dir).key; former != out.key {
 		out.former = former
 	}
@@ -136,14 +136,14 @@ func readZimbraRecord(meta *entry) (*record, error) {
 }
 
 var (
-	zimbraTagName = regexp.MustCompile(`(?s)(\\.|[^:\\])+`)
-	zimbraEscape  = regexp.MustCompile(`(?s)\\(.)`)
+	zimbraTagName = lazy.Regexp(`(?s)(\\.|[^:\\])+`)
+	zimbraEscape  = lazy.Regexp(`(?s)\\(.)`)
 )
 
 // zimbraTags splits a list at the colons that do not follow a backslash.
 func zimbraTags(list string) (tags []string) {
-	for _, tag := range zimbraTagName.FindAllString(list, -1) {
-		tags = append(tags, zimbraEscape.ReplaceAllString(tag, "$1"))
+	for _, tag := range zimbraTagName().FindAllString(list, -1) {
+		tags = append(tags, zimbraEscape().ReplaceAllString(tag, "$1"))
 	}
 	return tags
 }

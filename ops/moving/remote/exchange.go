@@ -3,24 +3,24 @@ package remote
 import (
 	"context"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/emersion/go-imap/v2"
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/ops/moving"
 	"github.com/quorumail/quorumail/ops/moving/internal/imapclient"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
-var exchangeHost = regexp.MustCompile(`(?i)(^|\.)(office365\.(com|us)|outlook\.(com|cn)|outlook\.office\.com)\.?:\d+$`)
+var exchangeHost = lazy.Regexp(`(?i)(^|\.)(office365\.(com|us)|outlook\.(com|cn)|outlook\.office\.com)\.?:\d+$`)
 
 // isExchange reports whether the server is Microsoft Exchange, whose greeting can be customised.
 func isExchange(conn *connection, address string) bool {
-	return strings.Contains(strings.ToLower(conn.Greeting), "microsoft exchange") || exchangeHost.MatchString(address) ||
+	return strings.Contains(strings.ToLower(conn.Greeting), "microsoft exchange") || exchangeHost().MatchString(address) ||
 		slices.ContainsFunc([]string{"CLIENTACCESSRULES", "BACKENDAUTHENTICATE", "XPROXY3"}, conn.Has)
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/moving/internal/imapclient"
 	"github.com/quorumail/quorumail/ops/moving/internal/pop3client"
@@ -38,16 +39,16 @@ func (e fatalError) Unwrap() error { return e.error }
 
 // Servers rarely use response codes for these conditions, so their texts are matched as well.
 var (
-	throttledText = regexp.MustCompile(`(?i)\[(throttled|overquota)\]|is throttled|being throttled|backoff time|bandwidth limit|rate[ -]limit|too many (requests|commands)`)
+	throttledText = lazy.Regexp(`(?i)\[(throttled|overquota)\]|is throttled|being throttled|backoff time|bandwidth limit|rate[ -]limit|too many (requests|commands)`)
 	// Dovecot sends [OVERQUOTA] if it cannot write an index, which waiting does not fix.
-	diskQuotaText = regexp.MustCompile(`(?i)disk (quota|space)`)
-	backoffText   = regexp.MustCompile(`(?i)backoff time:? *(\d+) *(m|s)?`)
-	expiredText   = regexp.MustCompile(`(?i)token ?(has |is )?expired|session (expired|invalidated)`)
-	busyText      = regexp.MustCompile(`(?i)\[(unavailable|limit|inuse|in-use|sys/temp|login-delay)\]|server (is )?(unavailable|busy|too busy)|` +
+	diskQuotaText = lazy.Regexp(`(?i)disk (quota|space)`)
+	backoffText   = lazy.Regexp(`(?i)backoff time:? *(\d+) *(m|s)?`)
+	expiredText   = lazy.Regexp(`(?i)token ?(has |is )?expired|session (expired|invalidated)`)
+	busyText      = lazy.Regexp(`(?i)\[(unavailable|limit|inuse|in-use|sys/temp|login-delay)\]|server (is )?(unavailable|busy|too busy)|` +
 		`temporar|try again|authenticated but not connected|too many .*connections|maximum number of connections|shutting down`)
-	wrongPasswordText = regexp.MustCompile(`(?i)\[(authenticationfailed|authorizationfailed|auth)\]`)
+	wrongPasswordText = lazy.Regexp(`(?i)\[(authenticationfailed|authorizationfailed|auth)\]`)
 	// Dovecot sends BYE for a message that it cannot read.
-	corruptText = regexp.MustCompile(`(?i)\[(serverbug|corruption)\]|internal error|fetch failed`)
+	corruptText = lazy.Regexp(`(?i)\[(serverbug|corruption)\]|internal error|fetch failed`)
 )
 
 // classify returns the class of err. Servers quote the folder's name, which is ignored.
@@ -74,7 +75,7 @@ func classify(err error, folder string) failure {
 }
 
 func withoutName(text, folder string) string {
-	for _, pattern := range []*regexp.Regexp{throttledText, expiredText, busyText} {
+	for _, pattern := range []*regexp.Regexp{throttledText(), expiredText(), busyText()} {
 		if pattern.MatchString(folder) {
 			return strings.ReplaceAll(text, folder, "")
 		}
@@ -84,15 +85,15 @@ func withoutName(text, folder string) string {
 
 func classifyText(text string, bye bool) failure {
 	switch {
-	case throttledText.MatchString(text) && !diskQuotaText.MatchString(text):
+	case throttledText().MatchString(text) && !diskQuotaText().MatchString(text):
 		return throttled
-	case expiredText.MatchString(text):
+	case expiredText().MatchString(text):
 		return expired
-	case wrongPasswordText.MatchString(text):
+	case wrongPasswordText().MatchString(text):
 		return refused
-	case bye && corruptText.MatchString(text):
+	case bye && corruptText().MatchString(text):
 		return broken
-	case bye || busyText.MatchString(text):
+	case bye || busyText().MatchString(text):
 		return busy
 	}
 	return refused
@@ -103,7 +104,7 @@ func suggestedPause(err error) time.Duration {
 	if e, ok := errors.AsType[busyError](err); ok {
 		return e.retryAfter
 	}
-	match := backoffText.FindStringSubmatch(err.Error())
+	match := backoffText().FindStringSubmatch(err.Error())
 	if match == nil {
 		return 0
 	}

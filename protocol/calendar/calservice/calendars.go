@@ -5,13 +5,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/calstore"
@@ -92,7 +92,7 @@ func (tx *Tx) saveCalendar(c *calstore.Calendar, before []calstore.Share) error 
 }
 
 // colorSyntax keeps out what a page could not use as a colour.
-var colorSyntax = regexp.MustCompile(`^(#[0-9A-Fa-f]{3,8}|[A-Za-z]{0,30})$`)
+var colorSyntax = lazy.Regexp(`^(#[0-9A-Fa-f]{3,8}|[A-Za-z]{0,30})$`)
 
 func checkProperties(c *calstore.Calendar) error {
 	raw, err := json.Marshal(c)
@@ -101,7 +101,7 @@ func checkProperties(c *calstore.Calendar) error {
 		return err
 	case len(raw) > maxCalendarBytes || len(c.Name) > MaxNameBytes:
 		return i18n.Errorf(store.ErrTooLarge, "calendar.properties-too-large", "the name or the other properties of the calendar are too long")
-	case !colorSyntax.MatchString(c.Color):
+	case !colorSyntax().MatchString(c.Color):
 		return i18n.Errorf(store.ErrInvalid, "calendar.bad-color", "%.40q is not a color such as #3a87ad", c.Color)
 	case c.TimeZone != "" && calendar.Location(c.TimeZone) == nil:
 		return i18n.Errorf(store.ErrInvalid, "calendar.bad-zone", "%.80q is not a known time zone", c.TimeZone)

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
@@ -70,15 +70,15 @@ func conditionOn(name, wanted string) (cardTest, error) {
 const maxTerms = 32
 
 var (
-	termSyntax = regexp.MustCompile(`"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|(\S+)`)
-	escaped    = regexp.MustCompile(`\\(["'\\])`)
+	termSyntax = lazy.Regexp(`"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|(\S+)`)
+	escaped    = lazy.Regexp(`\\(["'\\])`)
 )
 
 // containing wants each word, and each phrase in quotes, at one of the paths. Case and marks do not count.
 func containing(wanted string, paths []string) (cardTest, error) {
 	var terms []string
-	for _, m := range termSyntax.FindAllStringSubmatch(wanted, maxTerms+1) {
-		terms = append(terms, mime.FoldText(escaped.ReplaceAllString(m[1]+m[2], "$1")+m[3]))
+	for _, m := range termSyntax().FindAllStringSubmatch(wanted, maxTerms+1) {
+		terms = append(terms, mime.FoldText(escaped().ReplaceAllString(m[1]+m[2], "$1")+m[3]))
 	}
 	if len(terms) > maxTerms {
 		return nil, jmap.Fail("unsupportedFilter", "a condition can have at most %d words", maxTerms)

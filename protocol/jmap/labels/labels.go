@@ -2,11 +2,11 @@ package labels
 
 import (
 	"context"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
@@ -27,7 +27,7 @@ const (
 	maxNameRunes = 100
 )
 
-var colorName = regexp.MustCompile(`^[a-z]{1,20}$`)
+var colorName = lazy.Regexp(`^[a-z]{1,20}$`)
 
 func labelType() *records.Type {
 	return &records.Type{Table: records.Table{Kind: labelKind, Max: maxLabels, MaxBytes: 2048},
@@ -89,7 +89,7 @@ func check(label jmap.Object) error {
 	if strings.TrimSpace(name) == "" || utf8.RuneCountInString(name) > maxNameRunes || strings.ContainsFunc(name, unicode.IsControl) {
 		errs = append(errs, jmap.InvalidProperty("name", "name must have 1 to %d characters, and no control characters", maxNameRunes))
 	}
-	if !colorName.MatchString(text(label, "color")) {
+	if !colorName().MatchString(text(label, "color")) {
 		errs = append(errs, jmap.InvalidProperty("color", `color must be a name such as "green"`))
 	}
 	return jmap.JoinInvalid(errs...)

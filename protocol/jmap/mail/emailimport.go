@@ -66,7 +66,7 @@ func (s *setter) importEmail(ctx context.Context, raw json.RawMessage) (jmap.Obj
 	if err != nil {
 		return nil, err
 	}
-	if head = head[len(preamble.Find(head)):]; !messageStart.Match(head) {
+	if head = head[len(preamble().Find(head)):]; !messageStart().Match(head) {
 		return nil, errNoMessage
 	}
 	return s.addEmail(ctx, given, jmap.Object{"receivedAt": jmap.UTCDate(lastReceived(head))}, func(w io.Writer) error {

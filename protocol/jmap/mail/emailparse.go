@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
@@ -31,9 +31,9 @@ type parseResult struct {
 
 var (
 	// preamble is what files may have before a message: a byte order mark, and the line of the mbox format.
-	preamble = regexp.MustCompile(`^\x{FEFF}?(From +[^: ].*\n)?`)
+	preamble = lazy.Regexp(`^\x{FEFF}?(From +[^: ].*\n)?`)
 	// messageStart is a header field. Whatever follows can be read somehow.
-	messageStart = regexp.MustCompile(`^[A-Za-z0-9][!-9;-~]*[ \t]*:`)
+	messageStart = lazy.Regexp(`^[A-Za-z0-9][!-9;-~]*[ \t]*:`)
 	errNoMessage = jmap.Refuse("invalidEmail", "the blob is not a message: it does not begin with a header field")
 )
 
@@ -102,7 +102,7 @@ func summarize(scratch *membudget.Scratch, raw *io.SectionReader) (*mime.Summary
 	if err != nil {
 		return nil, err
 	}
-	if !messageStart.Match(head[len(preamble.Find(head)):]) {
+	if !messageStart().Match(head[len(preamble().Find(head)):]) {
 		return nil, errNoMessage
 	}
 	return mime.Summarize(raw)

@@ -3,10 +3,10 @@ package mailquery
 import (
 	"context"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -55,13 +55,13 @@ func (q *Query) onText(ctx context.Context, where string, p *mime.Pattern) test 
 	case "text":
 		return q.anywhere(ctx, p)
 	}
-	if where != "subject" && p.Anchor() == mime.WholeWords && wholeAddress.MatchString(p.Plain()) {
+	if where != "subject" && p.Anchor() == mime.WholeWords && wholeAddress().MatchString(p.Plain()) {
 		return all(q.inField(ctx, where, p), q.hasAddress(ctx, where, p.Plain()))
 	}
 	return q.inField(ctx, where, p)
 }
 
-var wholeAddress = regexp.MustCompile(`^[^\s@<>]+@[^\s@<>]+\.[^\s@<>]+$`)
+var wholeAddress = lazy.Regexp(`^[^\s@<>]+@[^\s@<>]+\.[^\s@<>]+$`)
 
 // hasAddress tells an@example.org from tran.an@example.org, and from a display name.
 func (q *Query) hasAddress(ctx context.Context, field, folded string) test {

@@ -3,9 +3,9 @@ package submission
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -30,12 +30,12 @@ const (
 // maxFollowed bounds the recipients of a submission that has a deliveryStatus, so that its record fits a memo.
 const maxFollowed = 200
 
-var enhancedCode = regexp.MustCompile(`^[245]\.\d+\.\d+ `)
+var enhancedCode = lazy.Regexp(`^[245]\.\d+\.\d+ `)
 
 // status writes a reply as code, enhanced code and text.
 func status(delivered string, code uint32, enhanced, text string) deliveryStatus {
 	text = strings.TrimPrefix(strings.Join(strings.Fields(text), " "), fmt.Sprint(code, " "))
-	if !enhancedCode.MatchString(text) {
+	if !enhancedCode().MatchString(text) {
 		text = cmp.Or(enhanced, fmt.Sprint(code/100, ".0.0")) + " " + text
 	}
 	return deliveryStatus{fmt.Sprintf("%d %.300s", code, text), delivered, unknown}

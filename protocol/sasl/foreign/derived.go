@@ -8,24 +8,25 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"hash"
-	"regexp"
 	"strings"
 
 	"golang.org/x/crypto/argon2"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // The notations of key derivation functions.
 var (
-	argon2Form    = regexp.MustCompile(`^\$argon2(id|i)\$v=19\$m=(\d+),t=(\d+),p=(\d+)\$([\w+/]+)\$([\w+/]+)$`)
-	scramForm     = regexp.MustCompile(`^(\d+),([\w+/=]+),([\w+/=]{44}),[\w+/=]{44}$`)
-	barePBKDF2    = regexp.MustCompile(`^\$?(pbkdf2(?:[-_]sha\d{1,3})?)\$`)
-	dovecotPBKDF2 = regexp.MustCompile(`^\$1\$([!-#%-~]+)\$(\d+)\$([[:xdigit:]]{40})$`)
-	djangoPBKDF2  = regexp.MustCompile(`^pbkdf2_sha\d+\$(\d+)\$([!-#%-~]+)\$([\w+/=]+)$`)
-	ldapPBKDF2    = regexp.MustCompile(`^(?:\$pbkdf2(?:-sha\d+)?\$)?(\d+)\$([\w.+/=]+)\$([\w.+/=]+)$`) // Passlib's too
+	argon2Form    = lazy.Regexp(`^\$argon2(id|i)\$v=19\$m=(\d+),t=(\d+),p=(\d+)\$([\w+/]+)\$([\w+/]+)$`)
+	scramForm     = lazy.Regexp(`^(\d+),([\w+/=]+),([\w+/=]{44}),[\w+/=]{44}$`)
+	barePBKDF2    = lazy.Regexp(`^\$?(pbkdf2(?:[-_]sha\d{1,3})?)\$`)
+	dovecotPBKDF2 = lazy.Regexp(`^\$1\$([!-#%-~]+)\$(\d+)\$([[:xdigit:]]{40})$`)
+	djangoPBKDF2  = lazy.Regexp(`^pbkdf2_sha\d+\$(\d+)\$([!-#%-~]+)\$([\w+/=]+)$`)
+	ldapPBKDF2    = lazy.Regexp(`^(?:\$pbkdf2(?:-sha\d+)?\$)?(\d+)\$([\w.+/=]+)\$([\w.+/=]+)$`) // Passlib's too
 )
 
 func parseArgon2(text string) (matcher, error) {
-	m := argon2Form.FindStringSubmatch(text)
+	m := argon2Form().FindStringSubmatch(text)
 	if m == nil {
 		return nil, errDamaged
 	}
@@ -48,12 +49,12 @@ func parseArgon2(text string) (matcher, error) {
 func parsePBKDF2(newHash func() hash.Hash, text string) (matcher, error) {
 	var rounds string
 	var salt, want []byte
-	if m := dovecotPBKDF2.FindStringSubmatch(text); m != nil {
+	if m := dovecotPBKDF2().FindStringSubmatch(text); m != nil {
 		rounds, salt = m[2], []byte(m[1])
 		want, _ = hex.DecodeString(m[3]) // the pattern lets nothing else through
-	} else if m := djangoPBKDF2.FindStringSubmatch(text); m != nil {
+	} else if m := djangoPBKDF2().FindStringSubmatch(text); m != nil {
 		rounds, salt, want = m[1], []byte(m[2]), unbase64(m[3])
-	} else if m := ldapPBKDF2.FindStringSubmatch(text); m != nil {
+	} else if m := ldapPBKDF2().FindStringSubmatch(text); m != nil {
 		rounds, salt, want = m[1], unbase64(m[2]), unbase64(m[3])
 	}
 	if len(salt) == 0 || len(want) != newHash().Size() {
@@ -68,7 +69,7 @@ func parsePBKDF2(newHash func() hash.Hash, text string) (matcher, error) {
 
 // parseSCRAM reads rounds, salt, StoredKey and ServerKey (RFC 5802 §3).
 func parseSCRAM(text string) (matcher, error) {
-	m := scramForm.FindStringSubmatch(text)
+	m := scramForm().FindStringSubmatch(text)
 	if m == nil || unbase64(m[2]) == nil || unbase64(m[3]) == nil {
 		return nil, errDamaged
 	}

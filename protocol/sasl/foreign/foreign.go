@@ -9,11 +9,11 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"hash"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Hash is a password's hash that can be checked.
@@ -47,13 +47,13 @@ const (
 var (
 	errDamaged = i18n.Errorf(nil, "password-hash.damaged", "the hash is truncated or malformed")
 
-	schemePrefix = regexp.MustCompile(`^\{([A-Za-z][A-Za-z0-9_.-]{2,23})\}`)
-	barePrefix   = regexp.MustCompile(`^(\$([1-7]|2[abxy]|g?y|apr1|sha1|md5|scrypt|[PH]|argon2(i|d|id)|pbkdf2(-sha\d+)?)|pbkdf2_sha\d+)\$`)
+	schemePrefix = lazy.Regexp(`^\{([A-Za-z][A-Za-z0-9_.-]{2,23})\}`)
+	barePrefix   = lazy.Regexp(`^(\$([1-7]|2[abxy]|g?y|apr1|sha1|md5|scrypt|[PH]|argon2(i|d|id)|pbkdf2(-sha\d+)?)|pbkdf2_sha\d+)\$`)
 )
 
 // LooksHashed tells whether a text begins as hashes do, be it of a kind that Parse refuses: it must not become somebody's password.
 func LooksHashed(text string) bool {
-	return schemePrefix.MatchString(text) || barePrefix.MatchString(text)
+	return schemePrefix().MatchString(text) || barePrefix().MatchString(text)
 }
 
 // Plain returns the password of "{PLAIN}password" and its like.
@@ -64,7 +64,7 @@ func Plain(text string) (password string, ok bool) {
 
 // split takes the scheme off, or tells it by how the hash begins.
 func split(text string) (scheme, rest string) {
-	switch m := schemePrefix.FindStringSubmatch(text); {
+	switch m := schemePrefix().FindStringSubmatch(text); {
 	case m != nil:
 		return strings.ToUpper(m[1]), text[len(m[0]):]
 	case strings.HasPrefix(text, "$argon2id$"):
@@ -72,7 +72,7 @@ func split(text string) (scheme, rest string) {
 	case strings.HasPrefix(text, "$argon2"):
 		return "ARGON2I", text
 	}
-	if m := barePBKDF2.FindStringSubmatch(text); m != nil {
+	if m := barePBKDF2().FindStringSubmatch(text); m != nil {
 		return strings.ToUpper(strings.ReplaceAll(m[1], "_", "-")), text
 	}
 	return "CRYPT", text

@@ -5,10 +5,10 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/membudget"
 )
 
@@ -27,8 +27,8 @@ type word struct {
 
 var (
 	// A client's literal has a "+", but some leave it out, and do not wait either.
-	literalAtEnd = regexp.MustCompile(`\{(\d+)\+?\}$`)
-	nextWord     = regexp.MustCompile(`^(?:"((?:[^"\\\x00\r]|\\["\\])*)"|([^ "]+))(?: +|$)`)
+	literalAtEnd = lazy.Regexp(`\{(\d+)\+?\}$`)
+	nextWord     = lazy.Regexp(`^(?:"((?:[^"\\\x00\r]|\\["\\])*)"|([^ "]+))(?: +|$)`)
 	unescape     = strings.NewReplacer(`\\`, `\`, `\"`, `"`)
 )
 
@@ -43,7 +43,7 @@ func readRequest(r *bufio.Reader, maxLiteralBytes int, lease *membudget.Lease) (
 			return nil, err
 		}
 		line := strings.Trim(string(raw), " \r\n")
-		literal := literalAtEnd.FindStringSubmatch(line)
+		literal := literalAtEnd().FindStringSubmatch(line)
 		if literal != nil {
 			line = strings.TrimSuffix(line, literal[0])
 		}
@@ -74,7 +74,7 @@ func readRequest(r *bufio.Reader, maxLiteralBytes int, lease *membudget.Lease) (
 
 func appendWords(words []word, line string) ([]word, error) {
 	for line != "" {
-		found := nextWord.FindStringSubmatch(line)
+		found := nextWord().FindStringSubmatch(line)
 		switch {
 		case found == nil:
 			return words, misuse("A string is not quoted properly")

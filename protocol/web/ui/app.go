@@ -4,8 +4,9 @@ import (
 	"embed"
 	"encoding/json"
 	"net/http"
-	"regexp"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 //go:embed icons/*.png
@@ -53,7 +54,7 @@ func serveIcon(w http.ResponseWriter, r *http.Request) {
 }
 
 // policyHost matches the hosts that a Content-Security-Policy can name.
-var policyHost = regexp.MustCompile(`^[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*(:\d+)?$`)
+var policyHost = lazy.Regexp(`^[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*(:\d+)?$`)
 
 // allowAppFiles extends the server's Content-Security-Policy by the manifest and the icons. It
 // names the icons' folder instead of 'self', which would let quoted mail request any of our URLs.
@@ -61,7 +62,7 @@ func allowAppFiles(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		const field = "Content-Security-Policy"
 		if policy := w.Header().Get(field); policy != "" && !strings.Contains(policy, "manifest-src") {
-			if policyHost.MatchString(r.Host) {
+			if policyHost().MatchString(r.Host) {
 				policy = strings.Replace(policy, "img-src ", "img-src https://"+r.Host+"/icons/ ", 1)
 			}
 			w.Header().Set(field, policy+"; manifest-src 'self'")

@@ -1,10 +1,10 @@
 package origin
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/dmarc"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -48,7 +48,7 @@ func authorsOf(c *content, notice bool) authors {
 	return a
 }
 
-var quotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+var quotedString = lazy.Regexp(`"(?:[^"\\]|\\.)*"`)
 
 // read adds the domains of a field, and tells whether they are all that a mail program could find in it.
 func (a *authors) read(value string) bool {
@@ -67,7 +67,7 @@ func (a *authors) read(value string) bool {
 	}
 	// Of "<a@one> <b@other>" some programs show the first and some the last.
 	most := max(addresses, 1)
-	return complete && (strings.Count(value, "<") <= most || strings.Count(quotedString.ReplaceAllString(value, ""), "<") <= most)
+	return complete && (strings.Count(value, "<") <= most || strings.Count(quotedString().ReplaceAllString(value, ""), "<") <= most)
 }
 
 // canonical is a domain as the DNS writes it; "": it is none.

@@ -7,9 +7,9 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"regexp"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/queue/filter/reach"
 )
 
@@ -26,7 +26,7 @@ var ErrPassword = i18n.Errorf(nil, "scan.rspamd-password", "the rspamd controlle
 
 // nothingToLearn is how a controller declines a message that it knows, is sure of already, or finds too short. Depending on its version the status is
 // 204, 208 or 404, which it also uses for real failures.
-var nothingToLearn = regexp.MustCompile(`already learned|learn conditions denied|(less|more) tokens than|is skipped for`)
+var nothingToLearn = lazy.Regexp(`already learned|learn conditions denied|(less|more) tokens than|is skipped for`)
 
 // Learn teaches it that a message is spam, or is not. It takes back by itself what it has learned of that message before.
 func (c Controller) Learn(ctx context.Context, spam bool, message []byte) error {
@@ -35,7 +35,7 @@ func (c Controller) Learn(ctx context.Context, spam bool, message []byte) error 
 		path = "learnspam"
 	}
 	answer, err := c.call(ctx, path, message)
-	if nothingToLearn.Match(answer) {
+	if nothingToLearn().Match(answer) {
 		return nil
 	}
 	return err

@@ -8,10 +8,10 @@ import (
 	"maps"
 	"net"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/protocol/textfile"
 )
@@ -37,10 +37,10 @@ const (
 var (
 	ownVariables = []string{varControlListen, varInit, varInitAddress, varInitPassword, varJoinSecret, varJoinToken, varPeers}
 	// readElsewhere matches the variables of other commands and packages.
-	readElsewhere = regexp.MustCompile(`^QUORUMAIL_(ADMIN_URL|ADMIN_TOKEN|ADMIN_CA|CONFIG|DRILL_PAUSE|LOCAL_SCANNERS)=`)
+	readElsewhere = lazy.Regexp(`^QUORUMAIL_(ADMIN_URL|ADMIN_TOKEN|ADMIN_CA|CONFIG|DRILL_PAUSE|LOCAL_SCANNERS)=`)
 	// serviceLink matches the variables that Kubernetes sets for a service named quorumail or quorumail-*.
-	serviceLink = regexp.MustCompile(`^\w+_((SERVICE_HOST|SERVICE_PORT\w*|PORT_\d+_(TCP|UDP|SCTP)\w*)=|PORT=(tcp|udp|sctp)://)`)
-	peerSyntax  = regexp.MustCompile(`^([\w.-]+|\[[\da-f:.]+\]):\d{1,5}$`)
+	serviceLink = lazy.Regexp(`^\w+_((SERVICE_HOST|SERVICE_PORT\w*|PORT_\d+_(TCP|UDP|SCTP)\w*)=|PORT=(tcp|udp|sctp)://)`)
+	peerSyntax  = lazy.Regexp(`^([\w.-]+|\[[\da-f:.]+\]):\d{1,5}$`)
 )
 
 // environment holds the variables that configure the container, by name in upper case.
@@ -51,7 +51,7 @@ func readEnvironment(environ []string) environment {
 	for _, pair := range environ {
 		name, value, _ := strings.Cut(pair, "=")
 		name = strings.ToUpper(name)
-		if strings.HasPrefix(name, prefix) && !readElsewhere.MatchString(pair) && !serviceLink.MatchString(pair) {
+		if strings.HasPrefix(name, prefix) && !readElsewhere().MatchString(pair) && !serviceLink().MatchString(pair) {
 			env[name] = value
 		}
 	}
@@ -117,11 +117,11 @@ func (env environment) values() (v config.Values, err error) {
 	return v, nil
 }
 
-var leadingKey = regexp.MustCompile(`(?m)^[\w.]+: `)
+var leadingKey = lazy.Regexp(`(?m)^[\w.]+: `)
 
 // nameVariables rewrites an error of package config to name variables instead of keys.
 func nameVariables(err error) error {
-	text := leadingKey.ReplaceAllStringFunc(err.Error(), func(key string) string {
+	text := leadingKey().ReplaceAllStringFunc(err.Error(), func(key string) string {
 		return prefix + strings.ToUpper(strings.ReplaceAll(key, ".", "_"))
 	})
 	if strings.Contains(text, "unknown key") {
@@ -138,7 +138,7 @@ func (env environment) peers() (addresses []string, err error) {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			address = net.JoinHostPort(strings.Trim(address, "[]"), controlPort)
 		}
-		if !peerSyntax.MatchString(address) {
+		if !peerSyntax().MatchString(address) {
 			return nil, fmt.Errorf("%s: %q is not HOST or HOST:PORT", varPeers, given)
 		}
 		addresses = append(addresses, address)

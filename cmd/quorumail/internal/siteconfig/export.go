@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -147,17 +147,17 @@ func appendPair(n *yaml.Node, key string, value *yaml.Node) {
 
 var (
 	// unquoted matches the values that every YAML tool writes back unchanged without quotes.
-	unquoted = regexp.MustCompile(`^(true|0|[1-9][0-9]{0,14})$`)
+	unquoted = lazy.Regexp(`^(true|0|[1-9][0-9]{0,14})$`)
 	// ambiguous matches text that YAML 1.1 tools, such as Ansible, would take for another type.
-	ambiguous = regexp.MustCompile(`(?i)^(y|n|yes|no|on|off|=|<<|[0-9]+:[0-9:]+)$`)
+	ambiguous = lazy.Regexp(`(?i)^(y|n|yes|no|on|off|=|<<|[0-9]+:[0-9:]+)$`)
 )
 
 func scalarNode(value string) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.ScalarNode, Value: value}
-	if !unquoted.MatchString(value) {
+	if !unquoted().MatchString(value) {
 		n.Tag = "!!str"
 	}
-	if ambiguous.MatchString(value) || value != strings.TrimSpace(value) {
+	if ambiguous().MatchString(value) || value != strings.TrimSpace(value) {
 		n.Style = yaml.DoubleQuotedStyle
 	}
 	return n

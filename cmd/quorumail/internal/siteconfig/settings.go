@@ -3,25 +3,25 @@ package siteconfig
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 )
 
 // No setting is a secret by design, but some values contain one.
 var (
-	urlWithSecret = regexp.MustCompile(`(?i)://[^/\s]*@|[?&#][\w-]*(token|key|secret|pass|pwd|auth|sig)[\w-]*=[^\s"]*`)
+	urlWithSecret = lazy.Regexp(`(?i)://[^/\s]*@|[?&#][\w-]*(token|key|secret|pass|pwd|auth|sig)[\w-]*=[^\s"]*`)
 	// Commercial DNS lists (Spamhaus DQS, Abusix, URIBL) have the customer's key in the zone name.
-	zoneWithSecret = regexp.MustCompile(`(?i)[\w.-]*([a-z0-9-]{20,}\.|\.dq\.spamhaus\.net|\.abusix\.zone|\.df\.uribl\.com)[\w.-]*`)
+	zoneWithSecret = lazy.Regexp(`(?i)[\w.-]*([a-z0-9-]{20,}\.|\.dq\.spamhaus\.net|\.abusix\.zone|\.df\.uribl\.com)[\w.-]*`)
 )
 
 func containsSecret(name, value string) bool {
-	return urlWithSecret.MatchString(value) || isDNSList(name) && zoneWithSecret.MatchString(value)
+	return urlWithSecret().MatchString(value) || isDNSList(name) && zoneWithSecret().MatchString(value)
 }
 
 func isDNSList(name string) bool { return strings.HasSuffix(name, "_lists") }
@@ -44,9 +44,9 @@ type settingError struct {
 func (e settingError) Unwrap() error { return e.err }
 
 func (e settingError) Error() string {
-	text := urlWithSecret.ReplaceAllString(e.err.Error(), "(secret)")
+	text := urlWithSecret().ReplaceAllString(e.err.Error(), "(secret)")
 	if isDNSList(e.name) {
-		text = zoneWithSecret.ReplaceAllString(text, "(secret)")
+		text = zoneWithSecret().ReplaceAllString(text, "(secret)")
 	}
 	return text
 }

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"sort"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/textfile"
 	"github.com/quorumail/quorumail/store"
 )
@@ -55,7 +55,7 @@ func decode(raw []byte) (*yaml.Node, error) {
 	}
 }
 
-var linePrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
+var linePrefix = lazy.Regexp(`^yaml: (line \d+: )?`)
 
 // syntaxError locates a parser error. The parser itself names the start of the enclosing section, or
 // no line at all, so this searches for the first line at which the same error occurs.
@@ -64,7 +64,7 @@ func syntaxError(text []byte, err error) Problems {
 	line := sort.Search(len(lines), func(n int) bool {
 		return firstError(bytes.Join(lines[:n], nil)).Error() == err.Error()
 	})
-	return Problems{{line, "invalid YAML: " + linePrefix.ReplaceAllString(err.Error(), "") +
+	return Problems{{line, "invalid YAML: " + linePrefix().ReplaceAllString(err.Error(), "") +
 		` (check the indentation, use spaces rather than tabs or no-break spaces, and quote values that start with * or @ or contain ": ")`}}
 }
 

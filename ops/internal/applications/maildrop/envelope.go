@@ -6,12 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
 	gosmtp "github.com/emersion/go-smtp"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -28,7 +28,7 @@ const NullSender = "<>"
 // ErrInvalid means that a file or a request is not a message.
 var ErrInvalid = errors.New("invalid message")
 
-var idPattern = regexp.MustCompile(`^[0-9a-z]{16}$`)
+var idPattern = lazy.Regexp(`^[0-9a-z]{16}$`)
 
 // Envelope is what the caller of sendmail asked for. Addresses may lack a domain.
 type Envelope struct {
@@ -47,7 +47,7 @@ type Envelope struct {
 
 // Check returns ErrInvalid for an envelope that the sendmail command would not write.
 func (e *Envelope) Check() error {
-	if !idPattern.MatchString(e.ID) {
+	if !idPattern().MatchString(e.ID) {
 		return fmt.Errorf("%w: malformed ID", ErrInvalid)
 	}
 	if len(e.To) == 0 || len(e.To) > MaxRecipients {

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -18,8 +18,8 @@ import (
 const maxHeaderBytes = 1 << 20
 
 var (
-	fieldStart = regexp.MustCompile(`^[!-9;-~]+[ \t]*:`)
-	mboxLine   = regexp.MustCompile(`^>?From \S+ .*\d:\d\d`)
+	fieldStart = lazy.Regexp(`^[!-9;-~]+[ \t]*:`)
+	mboxLine   = lazy.Regexp(`^>?From \S+ .*\d:\d\d`)
 	// The SMTP server would turn a bare CR into a line break, and so into a field that was not seen here.
 	headerCleaner = strings.NewReplacer("\r", " ", "\x00", "")
 )
@@ -61,9 +61,9 @@ func ReadHeader(message io.Reader) (h Header, body io.Reader, err error) {
 		switch line, last := bytes.TrimRight(raw, "\r\n"), len(fields)-1; {
 		case len(line) == 0:
 			body = r
-		case fieldStart.Match(line):
+		case fieldStart().Match(line):
 			fields = append(fields, []byte(headerCleaner.Replace(string(line))))
-		case size == 0 && mboxLine.Match(line):
+		case size == 0 && mboxLine().Match(line):
 		case last >= 0 && (line[0] == ' ' || line[0] == '\t'):
 			fields[last] = append(fields[last], "\r\n"+headerCleaner.Replace(string(line))...)
 		default:

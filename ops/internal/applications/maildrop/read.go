@@ -61,14 +61,14 @@ func (s Spool) scan() (entries []Entry, err error) {
 // List returns the files that are named like messages, oldest first.
 func (s Spool) List() ([]Entry, error) {
 	entries, err := s.scan()
-	return slices.DeleteFunc(entries, func(e Entry) bool { return !idPattern.MatchString(e.Name) }), err
+	return slices.DeleteFunc(entries, func(e Entry) bool { return !idPattern().MatchString(e.Name) }), err
 }
 
 // Stuck counts the files that were set aside, and the messages from before a time.
 func (s Spool) Stuck(before time.Time) (n int, err error) {
 	entries, err := s.scan()
 	for _, e := range entries {
-		if strings.HasSuffix(e.Name, invalidSuffix) || idPattern.MatchString(e.Name) && e.Time.Before(before) {
+		if strings.HasSuffix(e.Name, invalidSuffix) || idPattern().MatchString(e.Name) && e.Time.Before(before) {
 			n++
 		}
 	}
@@ -145,7 +145,7 @@ func (s Spool) SetAside(name string) error {
 func (s Spool) Sweep(now time.Time) (removed []Entry) {
 	entries, _ := s.scan() // List reports the same error
 	for _, e := range entries {
-		keep := idPattern.MatchString(strings.TrimSuffix(e.Name, invalidSuffix)) || now.Sub(e.Time).Abs() < abandonedAfter
+		keep := idPattern().MatchString(strings.TrimSuffix(e.Name, invalidSuffix)) || now.Sub(e.Time).Abs() < abandonedAfter
 		if !keep && !s.isLocked(e.Name) && os.Remove(s.Path(e.Name)) == nil {
 			removed = append(removed, e)
 		}

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"crypto/x509"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/web/oidc"
@@ -27,7 +27,7 @@ const (
 )
 
 // providerName is safe in a URL path.
-var providerName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,39}$`)
+var providerName = lazy.Regexp(`^[a-z0-9][a-z0-9-]{0,39}$`)
 
 func assign[T any](to, from *T) {
 	if from != nil {
@@ -65,7 +65,7 @@ func (s *Service) apply(v *state.View, p *oidc.Provider, r admin.OIDCRequest) (e
 func checkConnection(p *oidc.Provider) error {
 	issuer, err := url.Parse(p.Issuer)
 	switch {
-	case !providerName.MatchString(p.Name):
+	case !providerName().MatchString(p.Name):
 		return i18n.Errorf(store.ErrInvalid, "oidc.bad-name", "the name must have 1 to 40 lower-case letters, digits or hyphens")
 	case err != nil || issuer.Scheme != "https" || issuer.Host == "" || issuer.User != nil || strings.ContainsAny(p.Issuer, "?#"):
 		return i18n.Errorf(store.ErrInvalid, "oidc.bad-issuer", "the issuer must be an https URL without a query, such as https://login.example.org/realms/staff")

@@ -2,10 +2,10 @@ package deception
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/dkim"
 	"github.com/quorumail/quorumail/protocol/dmarc"
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -47,7 +47,7 @@ type Result struct {
 }
 
 // ownReceived matches the Received field of package smtpd, up to the part that a client can shape.
-var ownReceived = regexp.MustCompile(`^from \S+ \((?:local|\[(?:IPv6:)?([^\s\]]+)\])\)\s+by \S+(?: \(\S*\))? with (\w+)` +
+var ownReceived = lazy.Regexp(`^from \S+ \((?:local|\[(?:IPv6:)?([^\s\]]+)\])\)\s+by \S+(?: \(\S*\))? with (\w+)` +
 	`(?:\s+\(version=(\S+) cipher=\S+\))?\s+id (\w+)`)
 
 // ReadArrival reads the fields that this site wrote. queueID is the one that the store has for the
@@ -59,7 +59,7 @@ func ReadArrival(h mime.Header, queueID string) Arrival {
 	} else if at < 0 {
 		return Arrival{Route: Generated}
 	}
-	match := ownReceived.FindStringSubmatch(strings.TrimSpace(h[at].Value()))
+	match := ownReceived().FindStringSubmatch(strings.TrimSpace(h[at].Value()))
 	if match == nil {
 		return Arrival{Route: Stored}
 	} else if match[4] != queueID {

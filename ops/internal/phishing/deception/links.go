@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"io"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -133,7 +132,7 @@ func (x *assessor) compare(href, text string) (l link, differs bool) {
 // domains too, such as .zip and .md, so only commonSuffix makes it a host.
 var (
 	bareHost     = lazy.Regexp(`^([\pL\pN-]+(?:\.[\pL\pN-]+)+)(?:[/?#:]|\.?$)`)
-	commonSuffix = regexp.MustCompile(`\.(com|net|org|edu|gov|info|biz|io|co|me|vn|us|uk|eu|de|fr|jp|kr|cn|sg|au|ca)$`)
+	commonSuffix = lazy.Regexp(`\.(com|net|org|edu|gov|info|biz|io|co|me|vn|us|uk|eu|de|fr|jp|kr|cn|sg|au|ca)$`)
 )
 
 // shownHost returns the host that a link's text names, or "".
@@ -148,7 +147,7 @@ func (x *assessor) shownHost(text string) string {
 		return colleagues.DomainOf(host)
 	}
 	if match := bareHost().FindStringSubmatch(text); match != nil {
-		if host := colleagues.DomainOf(match[1]); commonSuffix.MatchString(host) || x.Organization.Owns(host) {
+		if host := colleagues.DomainOf(match[1]); commonSuffix().MatchString(host) || x.Organization.Owns(host) {
 			return host
 		}
 	}

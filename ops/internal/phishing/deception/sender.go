@@ -2,10 +2,10 @@ package deception
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/lookalike"
 	"github.com/quorumail/quorumail/queue/filter/score"
 )
@@ -83,7 +83,7 @@ func sameOwner(a, b mailbox) bool {
 }
 
 // unattended matches senders such as web forms and shops, whose replies naturally go elsewhere.
-var unattended = regexp.MustCompile(`(?i)^[^@]*(no[-_.]?reply|do[-_.]?not[-_.]?reply|notif|mailer|wordpress)`)
+var unattended = lazy.Regexp(`(?i)^[^@]*(no[-_.]?reply|do[-_.]?not[-_.]?reply|notif|mailer|wordpress)`)
 
 func (x *assessor) replyToLevel(to mailbox) Level {
 	isRecipient := func(m mailbox) bool { return strings.EqualFold(m.address, to.address) }
@@ -96,9 +96,9 @@ func (x *assessor) replyToLevel(to mailbox) Level {
 		return Caution
 	case x.bulk && slices.ContainsFunc(slices.Concat(x.mailboxes("To"), x.mailboxes("Cc")), isRecipient): // a list
 		return Note
-	case !x.External && (x.namesColleague(x.from) || !x.Verified && x.Arrival.Route != Stored && !unattended.MatchString(x.from.address)):
+	case !x.External && (x.namesColleague(x.from) || !x.Verified && x.Arrival.Route != Stored && !unattended().MatchString(x.from.address)):
 		return Caution
-	case !x.External || x.bulk || x.familiar && x.Verified || unattended.MatchString(x.from.address):
+	case !x.External || x.bulk || x.familiar && x.Verified || unattended().MatchString(x.from.address):
 		return Note
 	}
 	return Caution

@@ -4,10 +4,10 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/internal/phishing/deception"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
@@ -29,11 +29,11 @@ type unsubscribeWays struct {
 	OneClick bool `json:"oneClick"`
 }
 
-var bracketed = regexp.MustCompile(`<([^<>]+)>`)
+var bracketed = lazy.Regexp(`<([^<>]+)>`)
 
 func waysToUnsubscribe(m *deception.Message) (ways unsubscribeWays) {
 	secure := false
-	for _, match := range bracketed.FindAllStringSubmatch(m.Header.Get("List-Unsubscribe"), maxListURLs) {
+	for _, match := range bracketed().FindAllStringSubmatch(m.Header.Get("List-Unsubscribe"), maxListURLs) {
 		address := strings.Join(strings.Fields(match[1]), "") // RFC 2369 §2: whitespace is ignored
 		switch u, err := url.Parse(address); {
 		case err != nil || len(address) > maxURLBytes:

@@ -60,7 +60,7 @@ func checkRewrite(t testing.TB, message string) Outcome {
 	if len(before) != len(after) {
 		t.Fatalf("%d parts became %d:\n%s", len(before), len(after), out)
 	}
-	squeeze := func(s string) string { return strings.Join(strings.Fields(metaCharset.ReplaceAllString(s, "")), "") }
+	squeeze := func(s string) string { return strings.Join(strings.Fields(metaCharset().ReplaceAllString(s, "")), "") }
 	for i, old := range before {
 		added := squeeze(company.Text)
 		if old.kind == "text/html" {

@@ -1,14 +1,15 @@
 package footer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // linkTargets match what clients add for links and images when they turn HTML into plain text.
-var linkTargets = regexp.MustCompile(`<[^<>\s]+>|\[(cid|image|https?):[^\[\]]*\]`)
+var linkTargets = lazy.Regexp(`<[^<>\s]+>|\[(cid|image|https?):[^\[\]]*\]`)
 
 // index finds a footer in quoted text. It compares only letters and digits, because replies wrap,
 // indent and reformat what they quote.
@@ -21,7 +22,7 @@ func newIndex(lines []line) index {
 	var letters strings.Builder
 	breaks := []int{0}
 	for _, l := range lines {
-		for _, r := range linkTargets.ReplaceAllString(l.text, "") {
+		for _, r := range linkTargets().ReplaceAllString(l.text, "") {
 			if unicode.IsLetter(r) || unicode.IsDigit(r) {
 				letters.WriteRune(unicode.ToLower(r))
 			}

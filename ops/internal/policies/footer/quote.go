@@ -58,18 +58,18 @@ func (d *document) hasInlinePGP() bool {
 
 var (
 	// "On Monday, 4 May, An wrote:", which Zimbra begins with dashes.
-	attributionStart = regexp.MustCompile(`(?i)^[-> ]*(on|vào|ngày) `)
-	attributionEnd   = regexp.MustCompile(`(?i)(wrote|writes|viết) ?:$`)
+	attributionStart = lazy.Regexp(`(?i)^[-> ]*(on|vào|ngày) `)
+	attributionEnd   = lazy.Regexp(`(?i)(wrote|writes|viết) ?:$`)
 	// In other languages an attribution still has a time or an address, and ends in a colon.
-	foreignAttribution = regexp.MustCompile(`(\d[:.]\d\d|\S@\S).*:$`)
+	foreignAttribution = lazy.Regexp(`(\d[:.]\d\d|\S@\S).*:$`)
 
 	historyTitle = lazy.Regexp(`(?i)^[> ]*(-{2,} ?(original message|forwarded message|(thư|tin nhắn|thông điệp|email) [^-]{0,20}(gốc|ban đầu|chuyển tiếp)) ?-{2,}` +
 		`|begin forwarded message:|(bắt đầu )?thư (đã |được )*chuyển tiếp:)$`)
 	foreignTitle = lazy.Regexp(`^-{4,} ?\pL[^-]*-{4,}$`)
-	anyField     = regexp.MustCompile(`^\*?\pL[\pL -]{0,20}:`)
-	fromField    = regexp.MustCompile(`(?i)^\*?(from|từ|người gửi) ?:`)
-	otherField   = regexp.MustCompile(`(?i)^\*?(sent|date|to|cc|subject|đã gửi|gửi|ngày|ngày gửi|đến|tới|người nhận|chủ đề|tiêu đề) ?:`)
-	rule         = regexp.MustCompile(`^(_{8,}|-{8,})$`)
+	anyField     = lazy.Regexp(`^\*?\pL[\pL -]{0,20}:`)
+	fromField    = lazy.Regexp(`(?i)^\*?(from|từ|người gửi) ?:`)
+	otherField   = lazy.Regexp(`(?i)^\*?(sent|date|to|cc|subject|đã gửi|gửi|ngày|ngày gửi|đến|tới|người nhận|chủ đề|tiêu đề) ?:`)
+	rule         = lazy.Regexp(`^(_{8,}|-{8,})$`)
 )
 
 // position returns the place after the author's last line, and whether quoted text follows it.
@@ -83,7 +83,7 @@ func (d *document) position(response bool) (at int, aboveQuote bool) {
 			return at, true
 		case n > 0 && (n == len(rest) || !rest[n].quoted): // the client does not mark what it quotes
 			return at, true
-		case n > 0, first.quoted && (response || aboveQuote || first.matches(attributionEnd) || first.matches(historyTitle())):
+		case n > 0, first.quoted && (response || aboveQuote || first.matches(attributionEnd()) || first.matches(historyTitle())):
 			response, aboveQuote = true, true
 		default:
 			at, aboveQuote = first.after, false
@@ -107,18 +107,18 @@ func attributionLines(lines []line) int {
 	if first.quoted {
 		return 0
 	}
-	if len(lines) > 1 && lines[1].quoted && (first.matches(attributionEnd) || first.matches(foreignAttribution)) {
+	if len(lines) > 1 && lines[1].quoted && (first.matches(attributionEnd()) || first.matches(foreignAttribution())) {
 		return 1
 	}
-	if !first.matches(attributionStart) || !strings.ContainsAny(first.text, "0123456789") {
+	if !first.matches(attributionStart()) || !strings.ContainsAny(first.text, "0123456789") {
 		return 0
 	}
 	for i, l := range lines[:min(len(lines), 3)] {
 		switch {
-		case l.quoted, i > 0 && l.matches(attributionStart):
+		case l.quoted, i > 0 && l.matches(attributionStart()):
 			return 0
-		case !l.matches(attributionEnd):
-		case i+1 < len(lines) && lines[i+1].quoted, l.matches(foreignAttribution), first.matches(foreignAttribution):
+		case !l.matches(attributionEnd()):
+		case i+1 < len(lines) && lines[i+1].quoted, l.matches(foreignAttribution()), first.matches(foreignAttribution()):
 			return i + 1
 		}
 	}
@@ -128,7 +128,7 @@ func attributionLines(lines []line) int {
 // isHistory reports whether the lines begin with a separator or a block of header fields, below
 // which everything is an earlier message.
 func isHistory(lines []line, response bool) bool {
-	if len(lines) > 1 && !lines[0].history && lines[0].matches(rule) {
+	if len(lines) > 1 && !lines[0].history && lines[0].matches(rule()) {
 		lines = lines[1:]
 	}
 	switch first := lines[0]; {
@@ -139,13 +139,13 @@ func isHistory(lines []line, response bool) bool {
 	case first.matches(historyTitle()):
 		return true
 	case first.matches(foreignTitle()):
-		return response && len(lines) > 2 && lines[1].matches(anyField) && lines[2].matches(anyField)
-	case !response || !first.matches(fromField): // in a new message, such fields are a memo or an itinerary
+		return response && len(lines) > 2 && lines[1].matches(anyField()) && lines[2].matches(anyField())
+	case !response || !first.matches(fromField()): // in a new message, such fields are a memo or an itinerary
 		return false
 	}
 	fields := 0
 	for _, l := range lines[1:min(len(lines), 7)] {
-		if l.matches(otherField) {
+		if l.matches(otherField()) {
 			fields++
 		}
 	}

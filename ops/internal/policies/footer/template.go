@@ -1,21 +1,22 @@
 package footer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/net/html"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // Template is a footer with placeholders such as {title}. Either form may be empty.
 type Template struct{ Text, HTML string }
 
-var placeholder = regexp.MustCompile(`\{[A-Za-z_]+\}`)
+var placeholder = lazy.Regexp(`\{[A-Za-z_]+\}`)
 
 // Fields returns the names of the placeholders.
 func (t Template) Fields() (names []string) {
-	for _, p := range placeholder.FindAllString(t.Text+"\n"+t.HTML, -1) {
+	for _, p := range placeholder().FindAllString(t.Text+"\n"+t.HTML, -1) {
 		names = append(names, strings.Trim(p, "{}"))
 	}
 	return names
@@ -61,8 +62,8 @@ func complete(f Footer) Footer {
 
 // fill replaces the placeholders of a line. keep is false if it has some and all are empty.
 func fill(s string, values map[string]string, escape func(string) string) (filled string, keep bool) {
-	keep = !placeholder.MatchString(s)
-	filled = placeholder.ReplaceAllStringFunc(s, func(p string) string {
+	keep = !placeholder().MatchString(s)
+	filled = placeholder().ReplaceAllStringFunc(s, func(p string) string {
 		value := values[strings.Trim(p, "{}")]
 		keep = keep || value != ""
 		return escape(value)

@@ -4,11 +4,11 @@ import (
 	"bufio"
 	"bytes"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/compose"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -16,7 +16,7 @@ const crlf = "\r\n"
 
 // metaCharset matches the charset that a page declares for itself, which some clients prefer to
 // the MIME header.
-var metaCharset = regexp.MustCompile(`(?i)(<meta\b[^<>]*charset\s*=\s*["']?)[\w.:-]+`)
+var metaCharset = lazy.Regexp(`(?i)(<meta\b[^<>]*charset\s*=\s*["']?)[\w.:-]+`)
 
 // write copies the message, and replaces the parts that get the footers.
 func (p *plan) write(to io.Writer) error {
@@ -71,7 +71,7 @@ func (p *plan) writePart(w *bufio.Writer, e edit) error {
 func (t *text) with(footers []Footer, at int) io.Reader {
 	piece := func(s string) io.Reader {
 		if t.isHTML() {
-			s = metaCharset.ReplaceAllString(s, "${1}utf-8")
+			s = metaCharset().ReplaceAllString(s, "${1}utf-8")
 		}
 		return strings.NewReader(s)
 	}

@@ -37,7 +37,7 @@ func KindOf(name string) (Kind, bool) {
 	if fold(name) == "category" {
 		return Category, true
 	}
-	k := languages[english].labels[fold(name)]
+	k := languages()[english].labels[fold(name)]
 	return k, k != User
 }
 
@@ -60,7 +60,7 @@ type Labels struct {
 // New determines the language of a file from the labels of all its messages. The labels in given
 // have that meaning in any language.
 func New(messages [][]string, given map[string]Kind) *Labels {
-	l := &Labels{language: &languages[english], given: map[string]Kind{}}
+	l := &Labels{language: &languages()[english], given: map[string]Kind{}}
 	for name, k := range given {
 		l.given[fold(name)] = k
 	}
@@ -83,10 +83,10 @@ func (l *Labels) detectLanguage(counts map[string]int) {
 		folded[fold(label)] += n
 	}
 	best := 0
-	for i := range languages {
+	for i := range languages() {
 		score, evident := 0, false
 		for label, n := range folded {
-			switch k := languages[i].labels[label]; {
+			switch k := languages()[i].labels[label]; {
 			case k.isState():
 				score, evident = score+4*n, true
 			case k == Inbox || k == Sent:
@@ -96,7 +96,7 @@ func (l *Labels) detectLanguage(counts map[string]int) {
 			}
 		}
 		if evident && score > best {
-			l.language, best = &languages[i], score
+			l.language, best = &languages()[i], score
 		}
 	}
 }
@@ -117,7 +117,7 @@ func (l *Labels) review(counts map[string]int, messages int, several bool) {
 		if k != User && k != Spam && k != Chat { // many languages share these two
 			found[k] = true
 		}
-		if _, certain := l.language.category(fold(label)); k == Category && !certain && l.given[fold(label)] == User && l.language != &languages[english] {
+		if _, certain := l.language.category(fold(label)); k == Category && !certain && l.given[fold(label)] == User && l.language != &languages()[english] {
 			l.problems = append(l.problems, moving.Problem{Note: true, Reason: fmt.Sprintf(
 				"the label %q is taken for one of Gmail's categories and gets no folder; to keep it, add --gmail-label %q", label, label+"=Folder")})
 		}
@@ -127,7 +127,7 @@ func (l *Labels) review(counts map[string]int, messages int, several bool) {
 		return
 	}
 	unknownLanguage := len(found) == 0 && several && len(own) > 1
-	unknownOpened := l.language != &languages[english] && !found[Opened] && messages >= enoughMessages && counts[own[0]] > messages/2
+	unknownOpened := l.language != &languages()[english] && !found[Opened] && messages >= enoughMessages && counts[own[0]] > messages/2
 	if _, decided := l.given[fold(own[0])]; !decided && (unknownLanguage || unknownOpened) {
 		l.problems = append(l.problems, moving.Problem{Doubtful: true, Reason: fmt.Sprintf(
 			"some of Gmail's system labels were not recognized, so labels such as %q become folders; "+
@@ -138,7 +138,7 @@ func (l *Labels) review(counts map[string]int, messages int, several bool) {
 // reviewUnread names the labels that may be an unknown translation of Unread: no message has a
 // known one, and they never occur together with Opened.
 func (l *Labels) reviewUnread(messages [][]string) {
-	if l.language == &languages[english] {
+	if l.language == &languages()[english] {
 		return
 	}
 	withOpened, anyOpened := map[string]bool{}, false // has all of the user's labels
@@ -179,7 +179,7 @@ func (l *Labels) kind(label string, in *language) Kind {
 	for _, prefix := range []string{"[imap]/", "[gmail]/", "[google mail]/", `\\`, `\`} {
 		name = strings.TrimPrefix(name, prefix)
 	}
-	for _, lang := range []*language{in, &languages[english]} {
+	for _, lang := range []*language{in, &languages()[english]} {
 		if k := lang.labels[name]; k != User {
 			return k
 		}
@@ -202,9 +202,9 @@ func (l *Labels) languageOf(labels []string) *language {
 		return l.language
 	}
 	best, most := l.language, matches
-	for i := range languages {
-		if n, state := languages[i].evidence(names); n > most && (state || matches == 0 && n > 1) {
-			best, most = &languages[i], n
+	for i := range languages() {
+		if n, state := languages()[i].evidence(names); n > most && (state || matches == 0 && n > 1) {
+			best, most = &languages()[i], n
 		}
 	}
 	return best
@@ -292,5 +292,5 @@ func FolderName(label string) string {
 // IsView reports whether a name means Starred or Important in some language.
 func IsView(name string) bool {
 	name = fold(name)
-	return slices.ContainsFunc(languages, func(l language) bool { return l.labels[name] == Starred || l.labels[name] == Important })
+	return slices.ContainsFunc(languages(), func(l language) bool { return l.labels[name] == Starred || l.labels[name] == Important })
 }

@@ -6,18 +6,19 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
 // maxLabels bounds the labels of one message. Gmail allows 10,000 for a whole account.
 const maxLabels = 10_000
 
-var encodedWord = regexp.MustCompile(`=\?[^?\s]+\?[bBqQ]\?[^?]*\?=`)
+var encodedWord = lazy.Regexp(`=\?[^?\s]+\?[bBqQ]\?[^?]*\?=`)
 
 // Split returns the labels in the value of an X-Gmail-Labels header.
 func Split(value string) (labels []string) {
 	// Takeout encodes the whole list, including its commas. Other programs encode single labels.
-	masked := encodedWord.ReplaceAllStringFunc(value, func(w string) string { return strings.Repeat("x", len(w)) })
+	masked := encodedWord().ReplaceAllStringFunc(value, func(w string) string { return strings.Repeat("x", len(w)) })
 	if !strings.Contains(masked, ",") {
 		value = mime.DecodeHeader(value)
 		masked = value
@@ -38,13 +39,13 @@ func Split(value string) (labels []string) {
 }
 
 // quotedLabel is a label in quotes, in which a quote is doubled or follows a backslash.
-var quotedLabel = regexp.MustCompile(`^\s*"(?:[^"]|""|\\")*?"\s*(?:,|$)`)
+var quotedLabel = lazy.Regexp(`^\s*"(?:[^"]|""|\\")*?"\s*(?:,|$)`)
 
-var csvLabel = regexp.MustCompile(`^\s*"(?:[^"\\]|""|\\.)*"\s*(?:,|$)`)
+var csvLabel = lazy.Regexp(`^\s*"(?:[^"\\]|""|\\.)*"\s*(?:,|$)`)
 
 // labelEnd returns the position of the comma after the first label, or the length of the list.
 func labelEnd(list string) int {
-	for _, form := range []*regexp.Regexp{csvLabel, quotedLabel} {
+	for _, form := range []*regexp.Regexp{csvLabel(), quotedLabel()} {
 		if quoted := form.FindString(list); quoted != "" {
 			return len(strings.TrimSuffix(quoted, ","))
 		}
@@ -58,7 +59,7 @@ func labelEnd(list string) int {
 var unescapeQuotes = strings.NewReplacer(`""`, `"`, `\"`, `"`)
 
 func unquote(label string) string {
-	if len(label) < 2 || !quotedLabel.MatchString(label) {
+	if len(label) < 2 || !quotedLabel().MatchString(label) {
 		return label
 	}
 	return strings.TrimSpace(unescapeQuotes.Replace(label[1 : len(label)-1]))
