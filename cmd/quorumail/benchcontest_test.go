@@ -35,6 +35,8 @@ type contest struct {
 	senders *mixSenders
 	// untilIdle also counts the CPU time after the last delivery, until the server is idle.
 	untilIdle bool
+	// lastSent, if set, marks a sustained load. It returns the last messages for the first account.
+	lastSent func(accounts []bench.Account) []bench.Mail
 }
 
 // contestant is a running mail server.
@@ -47,6 +49,9 @@ type contestant interface {
 	finish(b *testing.B, m *cpuMeter, messages int)
 	// indexed returns the number of messages in the full-text index, on average over the copies.
 	indexed(b *testing.B) float64
+	// watchLag returns a function that reports the longest time that a delivered message has waited
+	// for the full-text index, in seconds. Call that function once, after finish.
+	watchLag(b *testing.B) func() float64
 	// checkedHeader returns what the header of a message from the Internet has after delivery.
 	checkedHeader() []string
 }
@@ -54,9 +59,11 @@ type contestant interface {
 // outcome is the result of one round, or the mean of several.
 type outcome struct {
 	bench.Result
-	totalCPUMs   float64 // per message, until the server was idle
-	idleCores    float64 // CPU use of the idle server
-	indexedShare float64
+	totalCPUMs    float64 // per message, until the server was idle
+	idleCores     float64 // CPU use of the idle server
+	indexedShare  float64
+	documentFound bool    // a search found a message by the text of its attachment
+	lagSeconds    float64 // see contestant.watchLag
 }
 
 func numberFromEnv(name string, otherwise int) int {
@@ -80,20 +87,32 @@ func runOnce[R any](b *testing.B, name string, measure func(*testing.B) R, repor
 }
 
 func (c contest) run(b *testing.B) {
-	order := []string{sidePostfix, sideBaseline, sideOurs}
-	rounds := map[string][]outcome{}
-	for round := range numberFromEnv("QUORUMAIL_ROUNDS", c.rounds) {
+	if rounds := alternate(b, []string{sidePostfix, sideBaseline, sideOurs}, c.rounds, c.measure, c.report); len(rounds) > 1 {
+		c.compare(b, rounds)
+	}
+}
+
+// alternate measures each side in each round, and returns the results by side. QUORUMAIL_SIDES
+// selects sides, separated by commas.
+func alternate[R any](b *testing.B, sides []string, count int, measure func(b *testing.B, side string, round int) R, report func(*testing.B, R)) map[string][]R {
+	order := slices.Clone(sides)
+	if chosen := os.Getenv("QUORUMAIL_SIDES"); chosen != "" {
+		order = slices.DeleteFunc(order, func(side string) bool { return !slices.Contains(strings.Split(chosen, ","), side) })
+	}
+	if len(order) == 0 {
+		b.Fatalf("QUORUMAIL_SIDES names none of %v", sides)
+	}
+	rounds := map[string][]R{}
+	for round := range numberFromEnv("QUORUMAIL_ROUNDS", count) {
 		for _, side := range order {
-			measure := func(b *testing.B) outcome { return c.measure(b, side, round) }
-			if got := runOnce(b, fmt.Sprintf("%s/round=%d", side, round+1), measure, c.report); got != nil {
+			once := func(b *testing.B) R { return measure(b, side, round) }
+			if got := runOnce(b, fmt.Sprintf("%s/round=%d", side, round+1), once, report); got != nil {
 				rounds[side] = append(rounds[side], *got)
 			}
 		}
 		slices.Reverse(order)
 	}
-	if len(rounds) > 1 {
-		c.compare(b, rounds)
-	}
+	return rounds
 }
 
 func (c contest) measure(b *testing.B, side string, round int) outcome {
@@ -107,10 +126,17 @@ func (c contest) measure(b *testing.B, side string, round int) outcome {
 	warmUp, load := mustRun(b, options(true)), options(false)
 	var meter *cpuMeter
 	if c.untilIdle {
+		if side == sideOurs { // indexing the warm-up must not pass for idle use, which is subtracted
+			await(b, "the warm-up is indexed", func() bool { return server.(*clusterContestant).sum(b, "quorumail_search_waiting") == 0 })
+		}
 		meter = newCPUMeter(b, server.spent)
 		load.Spent = meter.read
 	}
 	defer profileIfAsked(b, server)()
+	var greatestLag func() float64
+	if c.lastSent != nil {
+		greatestLag = server.watchLag(b)
+	}
 	got := outcome{Result: mustRun(b, load)}
 	if c.untilIdle {
 		stored := warmUp.Messages + got.Messages
@@ -118,8 +144,14 @@ func (c contest) measure(b *testing.B, side string, round int) outcome {
 		got.totalCPUMs = got.CPUMsPerMessage + 1000*meter.workSeconds()/float64(got.Messages)
 		got.idleCores, got.indexedShare = meter.idleCores, server.indexed(b)/float64(stored)
 	}
+	if c.lastSent != nil {
+		got.lagSeconds, load.Mail = greatestLag(), c.lastSent(load.Accounts)
+	}
 	if c.senders != nil {
 		checkDelivered(b, load, server.checkedHeader())
+	}
+	if ours, ok := server.(*clusterContestant); ok && !ours.baseline {
+		got.documentFound = ours.checkDocumentSearch(b, load.Mail)
 	}
 	return got
 }
@@ -150,6 +182,9 @@ func (c contest) report(b *testing.B, o outcome) {
 		b.ReportMetric(o.totalCPUMs, "cpu-until-idle-ms/msg")
 		b.ReportMetric(100*o.indexedShare, "indexed-%")
 		b.ReportMetric(100*o.idleCores, "idle-cpu-%")
+	}
+	if c.lastSent != nil {
+		b.ReportMetric(o.lagSeconds, "index-lag-s")
 	}
 }
 

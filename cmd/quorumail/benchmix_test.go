@@ -49,8 +49,14 @@ func mixLoad(b *testing.B, senders *mixSenders, accounts []bench.Account, seed u
 	mail := bench.Prepare(count, func(n int) bench.Mail {
 		return senders.sign(b, bench.Mix(seed, n, accounts[n%len(accounts)].Address))
 	})
-	return bench.Options{Mail: mail, Clients: mixClients, Reconnect: true, Read: true,
-		TLS: mixTLS(), Proxy: netip.MustParseAddr(proxyHost)}
+	o := fromInternet()
+	o.Mail = mail
+	return o
+}
+
+// fromInternet returns the behaviour of the mix's clients.
+func fromInternet() bench.Options {
+	return bench.Options{Clients: mixClients, Reconnect: true, Read: true, TLS: mixTLS(), Proxy: netip.MustParseAddr(proxyHost)}
 }
 
 // mixTLS is the clients' configuration. Like most mail servers, they do not verify certificates. They
@@ -73,15 +79,17 @@ func mixTLS() *tls.Config {
 type mixSenders struct {
 	zone     *routetest.Zone
 	signers  map[string]*dkim.Signer // by domain
-	keyLines string                  // the DKIM records, each on a line as "name value"
+	quick    *quickKey
+	keyLines string // the DKIM records, each on a line as "name value"
 }
 
-func newMixSenders(b *testing.B) *mixSenders {
+func newMixSenders(b testing.TB) *mixSenders {
 	s := &mixSenders{zone: routetest.New(". 3600 SOA ns.test. hostmaster.test. 1 1 1 1 3600"), signers: map[string]*dkim.Signer{}}
 	key, err := dkim.GenerateRSA(bench.MixDomain(0), "s1") // generating one for each domain takes long
 	if err != nil {
 		b.Fatal(err)
 	}
+	s.quick = newQuickKey(b)
 	for i := range bench.MixDomains {
 		key.Domain = bench.MixDomain(i)
 		record, err := key.Record()
@@ -101,6 +109,8 @@ func newMixSenders(b *testing.B) *mixSenders {
 			fmt.Sprintf("%s. A %s", server.Name, server.Address),
 			fmt.Sprintf("%d.%d.%d.%d.in-addr.arpa. PTR %s.", ip[3], ip[2], ip[1], ip[0], server.Name))
 		s.keyLines += fmt.Sprintf("s1._domainkey.%s %s\n", key.Domain, record.Value)
+		s.zone.Add(fmt.Sprintf("%s._domainkey.%s. TXT %q %q", quickSelector, key.Domain, s.quick.record[:255], s.quick.record[255:]))
+		s.keyLines += fmt.Sprintf("%s._domainkey.%s %s\n", quickSelector, key.Domain, s.quick.record)
 	}
 	return s
 }
@@ -127,10 +137,13 @@ func checkDelivered(b *testing.B, o bench.Options, wantInHeader []string) {
 	if err := c.Login(account.Address, account.Password).Wait(); err != nil {
 		b.Fatal(err)
 	}
-	if _, err := c.Select("INBOX", nil).Wait(); err != nil {
+	inbox, err := c.Select("INBOX", nil).Wait()
+	if err != nil {
 		b.Fatal(err)
 	}
-	stored, err := c.Fetch(imap.SeqSet{{Start: 1, Stop: 0}}, &imap.FetchOptions{BodySection: []*imap.FetchItemBodySection{{Peek: true}}}).Collect()
+	// After a long run, o.Mail has only the last messages. They may have arrived out of order.
+	first := max(1, int(inbox.NumMessages)-4*len(o.Mail))
+	stored, err := c.Fetch(imap.SeqSet{{Start: uint32(first), Stop: 0}}, &imap.FetchOptions{BodySection: []*imap.FetchItemBodySection{{Peek: true}}}).Collect()
 	if err != nil {
 		b.Fatal(err)
 	}

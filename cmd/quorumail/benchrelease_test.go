@@ -10,7 +10,7 @@ import (
 	"github.com/quorumail/quorumail/cluster/clustertest"
 )
 
-// baselineRelease is the commit that benchmarks compare with. The targets in docs/performance.md
+// baselineRelease is the commit that benchmarks compare with. The targets in docs/benchmarks.md
 // are relative to it.
 const baselineRelease = releaseOfFormat8
 

@@ -6,7 +6,8 @@
 //
 // By default, Run generates seeded, distinct text messages of one size, which zstd compresses 1.3 to
 // 1.6 times. [Mix] generates realistic mail with HTML and attachments, and [Attachment] a single large
-// file. Tests of any package may use these two. [Stored] is such mail as it lies in a folder, with
+// file. Tests of any package may use these two. [Series] supplies the mix for a long run, and
+// [Document] a Word file. [Stored] is such mail as it lies in a folder, with
 // threads; package bigstore fills a node with it.
 //
 // # Data flow

@@ -50,10 +50,29 @@ type Mail struct {
 // of the bytes are base64 attachments, and most of those are already compressed.
 func Mix(seed uint64, n int, to string) Mail {
 	c := newComposer(seed, n)
-	size := mixSize(seed, n)
+	c.writeMix(mixSize(seed, n), to)
+	return Mail{From: c.from, To: to, Server: c.server, Data: c.out.Bytes()}
+}
+
+func (c *composer) writeMix(size int, to string) {
 	c.out.Grow(size + 8<<10)
 	c.writeHeader(to)
 	c.writeBody(size - c.out.Len())
+}
+
+// Document is like Mix, but every message has a short text and a Word file of about fileBytes. With
+// asPicture, the same file has the name, the media type and the first bytes of a JPEG picture.
+func Document(seed uint64, n int, to string, fileBytes int, asPicture bool) Mail {
+	c := newComposer(seed, n)
+	c.writeHeader(to)
+	mediaType, extension, file := wordType, "docx", c.docx(fileBytes)
+	if asPicture {
+		mediaType, extension = "image/jpeg", "jpg"
+		copy(file, jpegHeader)
+	}
+	c.writeMultipart("mixed",
+		func() { c.writeText("plain", c.plainText(c.paragraphs(200))) },
+		func() { c.writeFile(mediaType, extension, file) })
 	return Mail{From: c.from, To: to, Server: c.server, Data: c.out.Bytes()}
 }
 
@@ -70,17 +89,21 @@ func Attachment(seed uint64, n int, to string, sizeBytes int) Mail {
 // Prepare returns the results of generate for 0 <= n < count. It uses all CPUs.
 func Prepare(count int, generate func(n int) Mail) []Mail {
 	all := make([]Mail, count)
+	inParallel(count, func(n int) { all[n] = generate(n) })
+	return all
+}
+
+func inParallel(count int, do func(n int)) {
 	workers := runtime.GOMAXPROCS(0)
 	var wg sync.WaitGroup
 	for first := range workers {
 		wg.Go(func() {
 			for n := first; n < count; n += workers {
-				all[n] = generate(n)
+				do(n)
 			}
 		})
 	}
 	wg.Wait()
-	return all
 }
 
 // mixSizes is the distribution of sizes: the share of messages that are at most so large.
@@ -112,8 +135,10 @@ type composer struct {
 	domain       string
 	server       Server
 	from, author string
-	blankFiles   bool // attachments consist of zero bytes
-	shortText    bool // the text is little longer than a preview
+	blankFiles   bool  // attachments consist of zero bytes
+	shortText    bool  // the text is little longer than a preview
+	stamped      bool  // each attachment ends in a stamp; see Series
+	stamps       []int // their offsets in out
 }
 
 func newComposer(seed uint64, n int) *composer {
@@ -252,16 +277,22 @@ func (c *composer) writeWithAttachments(size int) {
 	c.writeMultipart("mixed", parts...)
 }
 
-// fileBytes returns the size of a file that fills the message up to the offset end. A line of
-// base64 takes 78 bytes for 57 bytes of the file.
-func (c *composer) fileBytes(end int) int { return (end - c.out.Len()) * 57 / 78 }
+// base64LineBytes of a file take a line of 78 bytes.
+const base64LineBytes = 57
+
+// fileBytes returns the size of a file that fills the message up to the offset end.
+func (c *composer) fileBytes(end int) int { return (end - c.out.Len()) * base64LineBytes / 78 }
 
 func (c *composer) writeFile(mediaType, extension string, data []byte) {
 	name := fmt.Sprintf("%s-%d.%s", c.pick(english.common[60:]), c.IntN(10000), extension)
 	c.printf("Content-Type: %s;\r\n\tname=\"%s\"\r\nContent-Disposition: attachment; filename=\"%[2]s\"\r\n"+
 		"Content-Transfer-Encoding: base64\r\n\r\n", mediaType, name)
+	if c.stamped {
+		data = padForStamp(data)
+		defer c.writeStamp()
+	}
 	for len(data) > 0 {
-		n := min(57, len(data))
+		n := min(base64LineBytes, len(data))
 		c.out.Write(append(base64.StdEncoding.AppendEncode(c.out.AvailableBuffer(), data[:n]), '\r', '\n'))
 		data = data[n:]
 	}

@@ -9,6 +9,11 @@ import (
 	"strings"
 )
 
+const (
+	wordType   = "application/vnd.openxmlformats-officedocument.wordprocessingml.document"
+	jpegHeader = "\xff\xd8\xff\xe0\x00\x10JFIF\x00\x01\x01\x00\x00\x48\x00\x48\x00\x00"
+)
+
 // file returns an attachment of about size bytes. The files have the structure of their formats,
 // but random bytes take the place of compressed image data. About one in seven is compressible.
 func (c *composer) file(size int) (mediaType, extension string, data []byte) {
@@ -20,7 +25,7 @@ func (c *composer) file(size int) (mediaType, extension string, data []byte) {
 	case kind < 65:
 		return "image/jpeg", "jpg", c.jpeg(size)
 	case kind < 86:
-		return "application/vnd.openxmlformats-officedocument.wordprocessingml.document", "docx", c.docx(size)
+		return wordType, "docx", c.docx(size)
 	case kind < 92 && size < 200e3:
 		return "text/csv", "csv", c.csv(size)
 	default:
@@ -29,9 +34,8 @@ func (c *composer) file(size int) (mediaType, extension string, data []byte) {
 }
 
 func (c *composer) jpeg(size int) []byte {
-	const header = "\xff\xd8\xff\xe0\x00\x10JFIF\x00\x01\x01\x00\x00\x48\x00\x48\x00\x00"
 	b := c.randomBytes(max(size, 64))
-	copy(b, header)
+	copy(b, jpegHeader)
 	copy(b[len(b)-2:], "\xff\xd9")
 	return b
 }

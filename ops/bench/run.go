@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"math"
 	"math/rand/v2"
 	"net/netip"
@@ -30,13 +31,16 @@ type Options struct {
 	// Mail, if set, is sent instead of generated text, and replaces Messages, SizeBytes and Seed.
 	// Each message must be addressed to one of Accounts. The next free client takes the next message.
 	Mail []Mail
+	// Next, if set, is used like Mail for a run of unknown length. The clients call it concurrently
+	// with n = 0, 1, 2 and so on, and each stops when it gets false. The result has no sizes.
+	Next func(n int) (Mail, bool)
 	// Reconnect makes the clients open a connection for each message, as remote servers do. The time
 	// to the 250 then includes connecting.
 	Reconnect bool
 	// TLS, if set, makes all SMTP and IMAP sessions use STARTTLS.
 	TLS *tls.Config
 	// Proxy, if set, is the local address that SMTP clients connect from. They then name Mail.Server
-	// as the client in a PROXY header. It requires Mail and Reconnect.
+	// as the client in a PROXY header. It requires Mail or Next, and Reconnect.
 	Proxy netip.Addr
 	// Read makes the IMAP clients fetch each new message in full. It counts as visible after that.
 	Read bool
@@ -72,7 +76,10 @@ type Result struct {
 func Run(ctx context.Context, o Options) (Result, error) {
 	accounts := min(len(o.Accounts), o.Clients)
 	if len(o.Mail) > 0 {
-		o.Messages, accounts = len(o.Mail), len(o.Accounts)
+		o.Next = func(n int) (Mail, bool) { return o.Mail[min(n, len(o.Mail)-1)], n < len(o.Mail) }
+	}
+	if o.Next != nil {
+		accounts = len(o.Accounts)
 	}
 	res, err := o.describe()
 	if err != nil {
@@ -86,7 +93,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 		return res, err
 	}
 	var before, after Spent
-	if len(o.Mail) == 0 {
+	if o.Next == nil {
 		b.sources = o.plan().sources()
 	}
 	if o.Spent != nil {
@@ -98,7 +105,10 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	if err := b.sendAll(ctx); err != nil {
 		return res, err
 	}
-	if err := b.allVisible(ctx); err != nil {
+	if res.Messages = len(b.acks); res.Messages == 0 {
+		return res, errors.New("there were no messages to send")
+	}
+	if err := b.allVisible(ctx, res.Messages); err != nil {
 		return res, err
 	}
 	took := time.Since(b.start)
@@ -107,9 +117,9 @@ func Run(ctx context.Context, o Options) (Result, error) {
 			return res, err
 		}
 	}
-	res.PerSecond = float64(o.Messages) / took.Seconds()
-	res.CPUMsPerMessage = (after.CPUSeconds - before.CPUSeconds) * 1000 / float64(o.Messages)
-	res.WrittenPer = (after.WrittenBytes - before.WrittenBytes) / int64(o.Messages)
+	res.PerSecond = float64(res.Messages) / took.Seconds()
+	res.CPUMsPerMessage = (after.CPUSeconds - before.CPUSeconds) * 1000 / float64(res.Messages)
+	res.WrittenPer = (after.WrittenBytes - before.WrittenBytes) / int64(res.Messages)
 	ack, visible := b.latencies()
 	res.AckP50Ms, res.AckP99Ms, res.AckMaxMs = percentile(ack, 50), percentile(ack, 99), percentile(ack, 100)
 	res.VisibleP50Ms, res.VisibleP99Ms = percentile(visible, 50), percentile(visible, 99)
@@ -121,9 +131,12 @@ func (o Options) describe() (Result, error) {
 	res := Result{Clients: o.Clients, SizeBytes: o.SizeBytes, Messages: o.Messages}
 	var raw, packed float64
 	var err error
-	if len(o.Mail) == 0 {
+	switch {
+	case o.Next == nil:
 		raw, packed, err = compressed(rand.New(rand.NewPCG(o.Seed, 0)), o.SizeBytes)
-	} else {
+	case len(o.Mail) == 0:
+		return res, nil
+	default:
 		raw, packed, err = compressedSizes(len(o.Mail), func(n int) []byte { return o.Mail[n].Data })
 		res.SizeBytes = int(math.Round(raw))
 	}
@@ -134,7 +147,7 @@ func (o Options) describe() (Result, error) {
 type run struct {
 	o        Options
 	dialer   dialer
-	taken    atomic.Int64 // messages of o.Mail that clients have taken
+	taken    atomic.Int64 // messages of o.Next that clients have taken
 	start    time.Time    // of sending
 	accounts []watched
 	sources  []*source // of the clients

@@ -43,11 +43,10 @@ func (s *sender) sendAll(ctx context.Context) error {
 
 // next returns the client's next message and its number in the run, if there is one.
 func (s *sender) next(turn int) (seq int, m Mail, ok bool) {
-	if len(s.o.Mail) > 0 {
-		if seq = int(s.taken.Add(1)) - 1; seq >= len(s.o.Mail) {
-			return 0, Mail{}, false
-		}
-		return seq, s.o.Mail[seq], true
+	if s.o.Next != nil {
+		seq = int(s.taken.Add(1)) - 1
+		m, ok = s.o.Next(seq)
+		return seq, m, ok
 	}
 	if seq = s.index + turn*s.o.Clients; seq >= s.o.Messages {
 		return 0, Mail{}, false

@@ -169,7 +169,7 @@ func (b *run) endIdle(i int) error {
 }
 
 // allVisible waits until the watchers have seen everything. It gives up when for long nothing more appears.
-func (b *run) allVisible(ctx context.Context) error {
+func (b *run) allVisible(ctx context.Context, sent int) error {
 	for i := range b.accounts {
 		if err := b.endIdle(i); err != nil {
 			return fmt.Errorf("end IDLE of %s: %w", b.o.Accounts[i].Address, err)
@@ -177,7 +177,7 @@ func (b *run) allVisible(ctx context.Context) error {
 	}
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
-	last, progress := b.o.Messages+1, time.Now()
+	last, progress := sent+1, time.Now()
 	for {
 		missing, err := b.missing()
 		if err != nil || missing == 0 {
@@ -187,7 +187,7 @@ func (b *run) allVisible(ctx context.Context) error {
 			last, progress = missing, time.Now()
 		}
 		if time.Since(progress) > replyTimeout {
-			return fmt.Errorf("%d of %d messages are not visible over IMAP, with no progress for %v", missing, b.o.Messages, replyTimeout)
+			return fmt.Errorf("%d of %d messages are not visible over IMAP, with no progress for %v", missing, sent, replyTimeout)
 		}
 		select {
 		case <-ctx.Done():
