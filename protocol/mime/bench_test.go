@@ -2,6 +2,7 @@ package mime
 
 import (
 	"bytes"
+	"io"
 	"strings"
 	"testing"
 )
@@ -51,4 +52,12 @@ func BenchmarkSummary(b *testing.B) {
 			s.Envelope()
 		}
 	})
+}
+
+func BenchmarkDecodeBase64(b *testing.B) {
+	raw := bytes.Repeat(append(bytes.Repeat([]byte("QUJD"), 19), "\r\n"...), 4000)
+	b.SetBytes(int64(len(raw)))
+	for b.Loop() {
+		_, _ = io.Copy(io.Discard, DecodeTransfer("base64", bytes.NewReader(raw))) // memory can be read
+	}
 }

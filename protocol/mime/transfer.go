@@ -3,6 +3,7 @@ package mime
 import (
 	"bufio"
 	"bytes"
+	"encoding/binary"
 	"io"
 )
 
@@ -11,11 +12,20 @@ import (
 func DecodeTransfer(encoding string, r io.Reader) io.Reader {
 	switch encoding {
 	case "base64":
-		return &base64Reader{br: bufio.NewReader(r)}
+		return &base64Reader{br: newBuffer(r)}
 	case "quoted-printable":
-		return &qpReader{br: bufio.NewReader(r)}
+		return &qpReader{br: newBuffer(r)}
 	}
 	return r
+}
+
+// newBuffer is bufio.NewReader, with a smaller buffer for a short part.
+func newBuffer(r io.Reader) *bufio.Reader {
+	size := int64(4096)
+	if sized, ok := r.(interface{ Size() int64 }); ok {
+		size = min(size, sized.Size())
+	}
+	return bufio.NewReaderSize(r, int(size))
 }
 
 // base64Reader decodes quanta of four characters; "=" ends one early, and decoding goes on after it, since some senders
@@ -64,23 +74,35 @@ func (d *base64Reader) Read(p []byte) (int, error) {
 // It stops at anything else, and returns the number of bytes that it wrote to p.
 func (d *base64Reader) readQuanta(p []byte) int {
 	all := buffered(d.br)
-	src, dst := all, p
-	for len(src) >= 4 && len(dst) >= 3 {
-		v := int32(base64Value[src[0]])<<18 | int32(base64Value[src[1]])<<12 |
-			int32(base64Value[src[2]])<<6 | int32(base64Value[src[3]])
-		if v < 0 {
-			if src[0] != '\r' || src[1] != '\n' {
+	read, n := 0, 0
+	for read+4 <= len(all) && n+4 <= len(p) { // the fourth byte is scratch space
+		q := all[read : read+4 : read+4]
+		v := base64Bits[0][q[0]] | base64Bits[1][q[1]] | base64Bits[2][q[2]] | base64Bits[3][q[3]]
+		if v&1 != 0 {
+			if q[0] != '\r' || q[1] != '\n' {
 				break
 			}
-			src = src[2:]
+			read += 2
 			continue
 		}
-		dst[0], dst[1], dst[2] = byte(v>>16), byte(v>>8), byte(v)
-		src, dst = src[4:], dst[3:]
+		binary.BigEndian.PutUint32(p[n:n+4:n+4], v)
+		read, n = read+4, n+3
 	}
-	discard(d.br, len(all)-len(src))
-	return len(p) - len(dst)
+	discard(d.br, read)
+	return n
 }
+
+// base64Bits has a character's bits for each position in a quantum, or 1 if it is not base64.
+var base64Bits = func() (t [4][256]uint32) {
+	for i := range t {
+		for c, v := range base64Value {
+			if t[i][c] = 1; v >= 0 {
+				t[i][c] = uint32(v) << (26 - 6*i)
+			}
+		}
+	}
+	return t
+}()
 
 // buffered returns the bytes that br has buffered. They are valid until br reads again.
 func buffered(br *bufio.Reader) []byte {
