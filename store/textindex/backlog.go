@@ -100,6 +100,7 @@ type job struct {
 
 	bulk   bool      // the next messages are many old ones, as of an import or a rebuild
 	served time.Time // when it last had its turn
+	copied time.Time // when it last got a block from another node
 	// readBelow ends the messages that waited when the index was opened or rebuilt. They are never
 	// copied, so that a rebuild depends on nothing but the mail.
 	readBelow store.UID

@@ -33,8 +33,11 @@ func (w *worker) copyFromIndexer(ctx context.Context, j job, m meta, next store.
 		return j.uidNext, ctx.Err()
 	}
 	if o.later {
-		// A node that is late with its own accounts would only fall further behind.
 		waited := time.Since(j.since)
+		if j.bulk { // it may take hours, as long as the indexer makes progress
+			waited = min(waited, time.Since(j.copied))
+		}
+		// A node that is late with its own accounts would only fall further behind.
 		if waited >= takeOverAfter && !w.late[j.bulk] {
 			return j.uidNext, nil
 		}
@@ -148,6 +151,7 @@ func (w *worker) storeOffer(j job, m meta, o offer, former []store.UID) error {
 	if err := w.commitBlock(j, batch, m, listed{uids: o.list.uids[known:], bytes: o.list.bytes[known:]}, 0); err != nil {
 		return err
 	}
+	w.changeJob(j, func(now *job) { now.copied = time.Now() })
 	w.cfg.Metrics.Copied.Add(float64(len(o.list.uids) - known))
 	return nil
 }

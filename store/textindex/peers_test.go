@@ -88,6 +88,18 @@ func TestOneNodeReadsNewMailButEachRebuilds(t *testing.T) {
 	})
 }
 
+func TestLongImportIsReadOnce(t *testing.T) {
+	simulatePair(t, func(p *pair) {
+		p.mail.dated, p.indexer.mail.dated = false, false
+		p.indexer.mail.onOpen = func() { p.pass(takeOverAfter / 2 / maxMessages) }
+		p.deliver(3 * maxMessages)
+		p.pass(2 * takeOverAfter)
+		if n := p.expectExact(); n > 0 {
+			p.Errorf("%d messages were read twice", n)
+		}
+	})
+}
+
 func TestNodeReadsWhatTheIndexerFailsToProvide(t *testing.T) {
 	for name, fault := range map[string]func(context.Context, *Index, []byte) ([]byte, error){
 		"down or old": func(context.Context, *Index, []byte) ([]byte, error) { return nil, errors.New("no") },
