@@ -115,6 +115,9 @@ var (
 		"Minimum length of a new password, in characters.")
 	AuthRememberLogins = durationSetting("auth.remember_logins", 5*time.Minute, 0, time.Hour,
 		"How long a node caches a successful password check, which saves CPU time when clients log in often. 0 disables the cache.")
+	AuthShareCache = boolSetting("auth.share_cache", true,
+		"Whether store nodes share their cache of password checks, in memory, while a user is logged in. Clients then reconnect quickly after a failover. "+
+			"Anyone who can read a node's memory can guess these passwords faster.")
 	AuthFreeFailures = intSetting("auth.free_failures", 10, 1, 1000,
 		"Brute-force protection: failed logins to one account from one IP address (IPv6: one /64) before further attempts are delayed. "+
 			"After ten times as many across all accounts, the delay applies to every account that has not logged in from that address in the last month.")
@@ -171,7 +174,7 @@ func Settings() []Setting {
 		MailboxUndeleteWindow.Setting, MailboxUndeleteExtraBytes.Setting, LegalHoldExtraBytes.Setting, MailboxMaxPerAccount.Setting, MailboxSenderRecall.Setting,
 		AccountQuotaBytes.Setting, AccountQuotaMessages.Setting, AccountMinAllowanceBytes.Setting, AccountMaxAllowanceBytes.Setting,
 		AuthArgon2Memory.Setting, AuthArgon2Passes.Setting, AuthSCRAMIterations.Setting, AuthOfferSCRAM.Setting, AuthMinPasswordLength.Setting,
-		AuthRememberLogins.Setting, AuthFreeFailures.Setting, AuthMaxDelay.Setting,
+		AuthRememberLogins.Setting, AuthShareCache.Setting, AuthFreeFailures.Setting, AuthMaxDelay.Setting,
 		DeliveryQuotaGrace.Setting, DeliverySRS.Setting, DeliveryARC.Setting, DeliveryMTASTS.Setting, DeliveryDANE.Setting, QueueMaxAge.Setting, QueuePerDestination.Setting, QueueRetrySteps.Setting, QueueWarnAfter.Setting, QueueAnswerWait.Setting, NoticeLanguages.Setting, NoticeLanguagesElsewhere.Setting, TraceKeepDays.Setting, DeliveryPlusSeparator.Setting,
 	}
 	all = append(all, ClusterDrainNotice.Setting, ClusterFinishUpgradeAfter.Setting, SiteTimeZone.Setting, SitePostmaster.Setting, DeliveryIPVersion.Setting)

@@ -194,6 +194,8 @@ func (d *Directory) check(ctx context.Context, address, password string, admit a
 		return Identity{}, d.notAnAccount(address)
 	case used == nil:
 		return Identity{}, wrongPassword
+	case used.GetId() == passwordID:
+		d.secrets.shared.Remember(l.sharedAs(), password, "")
 	}
 	return rehashAndAdmit(l, used)
 }
@@ -241,17 +243,23 @@ func (d *Directory) lookUp(ctx context.Context, address string) (*login, error) 
 		if err != nil {
 			return store.IgnoreNotFound(err)
 		}
-		creds, err := v.Credentials(store.AccountID(a.GetId()))
-		if err != nil {
-			return store.IgnoreNotFound(err)
-		}
-		l = &login{account: a, credentials: creds}
-		if l.ssoRequired, err = oidc.RequiredFor(v, a); err != nil {
-			return err
-		}
-		l.secondFactor, err = access.NeedsSecondFactor(v, store.AccountID(a.GetId()))
+		l, err = readLogin(v, a)
 		return err
 	})
+	return l, err
+}
+
+// readLogin returns nil if the account does not exist.
+func readLogin(v *state.View, a *storepb.Account) (*login, error) {
+	creds, err := v.Credentials(store.AccountID(a.GetId()))
+	if err != nil {
+		return nil, store.IgnoreNotFound(err)
+	}
+	l := &login{account: a, credentials: creds}
+	if l.ssoRequired, err = oidc.RequiredFor(v, a); err != nil {
+		return nil, err
+	}
+	l.secondFactor, err = access.NeedsSecondFactor(v, store.AccountID(a.GetId()))
 	return l, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/logincache"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
@@ -67,6 +68,10 @@ type Config struct {
 
 	// Hashes at once; each holds the memory of one Argon2 (sasl says how much). 0: 2.
 	ConcurrentHashes int
+	// HashMemoryBytes is sasl.HasherConfig.MemoryBytes.
+	HashMemoryBytes int64
+	// Shared has the passwords that any node has verified. Nil: none.
+	Shared *logincache.Cache
 	// Barrier is how long a login waits for the cluster. 0: 5 s.
 	Barrier time.Duration
 	Metrics *Metrics         // nil: none

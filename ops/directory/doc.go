@@ -6,7 +6,7 @@
 // Reads for a login: read barrier (so that a password changed at another node counts here), then this node's copy. A password that was
 // right is remembered in memory as a keyed digest for minutes, under the account's credential generation: any change of credentials
 // anywhere raises the generation, and the entry is never found again. What was not remembered costs an Argon2, of which a bounded number
-// run at once (ConcurrentHashes times auth.argon2_memory is the most memory they take). Resolve reads this node's copy, and asks behind
+// run at once (ConcurrentHashes, HashMemoryBytes), unless another node has verified it (Config.Shared). Resolve reads this node's copy, and asks behind
 // a barrier only before it refuses.
 //
 // A login by SCRAM takes two reads behind a barrier, one for the salt and one for the keys, and no Argon2 (scram.go).

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/internal/logincache"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -29,6 +30,7 @@ const maxWaitingHashes = 2048
 type secrets struct {
 	hasher   *sasl.Hasher
 	verified *sasl.VerifiedCache
+	shared   *logincache.Cache
 	throttle *sasl.Throttle
 	tuning   atomic.Pointer[tuning]
 	metrics  *Metrics
@@ -75,10 +77,10 @@ func readTuning(get config.Lookup, now time.Time) *tuning {
 }
 
 func newSecrets(cfg Config) (*secrets, error) {
-	s := &secrets{metrics: cfg.Metrics, log: cfg.Logger.With("pkg", "directory")}
+	s := &secrets{shared: cfg.Shared, metrics: cfg.Metrics, log: cfg.Logger.With("pkg", "directory")}
 	s.tuning.Store(readTuning(func(string) (string, bool) { return "", false }, time.Time{}))
 	var err error
-	if s.hasher, err = sasl.NewHasher(sasl.HasherConfig{Concurrent: cfg.ConcurrentHashes, Waiting: maxWaitingHashes,
+	if s.hasher, err = sasl.NewHasher(sasl.HasherConfig{Concurrent: cfg.ConcurrentHashes, MemoryBytes: cfg.HashMemoryBytes, Waiting: maxWaitingHashes,
 		Costs: func() sasl.Argon2 { return s.tuning.Load().argon2 }}); err != nil {
 		return nil, fmt.Errorf("directory: %w", err)
 	}
@@ -130,9 +132,8 @@ func (s *secrets) nobody(ctx context.Context, password string) error {
 // verify finds the credential that the password is of; nil: none. The app passwords come first: trying them costs nearly nothing.
 func (s *secrets) verify(ctx context.Context, l *login, password string) (*storepb.Credential, error) {
 	account, generation := l.account.GetId(), l.account.GetCredentialGeneration()
-	if id, ok := s.verified.Lookup(account, generation, password); ok {
-		s.metrics.Remembered.Inc()
-		return l.credential(id), nil
+	if used := s.cached(l, password); used != nil {
+		return used, nil
 	}
 	var own *storepb.Credential
 	for _, c := range l.credentials {
@@ -151,9 +152,7 @@ func (s *secrets) verify(ctx context.Context, l *login, password string) (*store
 	var used *storepb.Credential
 	err := s.hasher.InTurn(ctx, func(ctx context.Context) error {
 		// Another connection of the same client may have verified the password during the wait.
-		if id, ok := s.verified.Lookup(account, generation, password); ok {
-			s.metrics.Remembered.Inc()
-			used = l.credential(id)
+		if used = s.cached(l, password); used != nil {
 			return nil
 		}
 		s.metrics.Hashes.Inc()
@@ -165,6 +164,19 @@ func (s *secrets) verify(ctx context.Context, l *login, password string) (*store
 		return err
 	})
 	return used, err
+}
+
+// cached returns the credential against which this node or another has verified the password, or nil.
+func (s *secrets) cached(l *login, password string) *storepb.Credential {
+	id, ok := s.verified.Lookup(l.account.GetId(), l.account.GetCredentialGeneration(), password)
+	if !ok {
+		if _, ok := s.shared.Match(l.sharedAs(), password); !ok {
+			return nil
+		}
+		id = passwordID
+	}
+	s.metrics.Remembered.Inc()
+	return l.credential(id)
 }
 
 // appPassword is verify for app passwords alone.

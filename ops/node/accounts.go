@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"runtime"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/authority"
@@ -20,8 +21,9 @@ import (
 
 // openDirectory creates the directory and the parts that guard access to its accounts.
 func (n *node) openDirectory() (err error) {
+	n.openLoginCache()
 	n.sources, err = ldapsource.New(ldapsource.Config{Store: n.replica, Tables: tables(), Sealer: &n.keys.Sealer, Leads: n.roster.IsLeader, Now: time.Now, Logger: n.log,
-		RememberLogins: func() time.Duration { return config.AuthRememberLogins.From(n.directory.Lookup) }})
+		Shared: n.logins, RememberLogins: func() time.Duration { return config.AuthRememberLogins.From(n.directory.Lookup) }})
 	if err != nil {
 		return err
 	}
@@ -30,6 +32,8 @@ func (n *node) openDirectory() (err error) {
 	n.sso = n.newSingleSignOn()
 	n.directory, err = directory.New(directory.Config{Node: n.cfg.Name, Store: n.replica, Tables: tables(), Administrators: authority.Administrators,
 		EndAccess: n.onAccountChange, Sources: n.sources, Tokens: n.sso.Logins, SaltKey: n.keys.SaltKey, Seal: n.keys.Sealer.Seal,
+		// A flood of logins leaves one core to replication and open sessions.
+		ConcurrentHashes: max(2, runtime.GOMAXPROCS(0)-1), HashMemoryBytes: n.memory.Size() / 2, Shared: n.logins,
 		CheckLogin:       n.restrictions.CheckLogin,
 		RefusedElsewhere: n.roster.RefusedLogins, Metrics: n.meters.Directory, Logger: n.log,
 		Elsewhere: func(ctx context.Context, a smtp.Address) error { return n.mailflow.CheckRoute(ctx, a) },

@@ -128,6 +128,7 @@ func (n *node) attachCluster(c *cluster.Node, creds identity.Credentials) {
 	n.openVerify(c)
 	n.openTier(c)
 	n.openStatistics()
+	n.shareLogins()
 	c.Handle(rejections.Method, peercall.Handler(n.rejections.Search))
 	process.ServeUsage(c)
 }

@@ -94,6 +94,6 @@ func (n *node) listenDNSOverTLS(context.Context) (func(context.Context) error, e
 	}}
 	return func(ctx context.Context) error {
 		n.zones.AwaitHosts(ctx)
-		return n.dnsServer.Serve(ctx, tls.NewListener(l, tc))
+		return n.dnsServer.Serve(ctx, tls.NewListener(l, n.tickets.Use(tc)))
 	}, nil
 }

@@ -189,6 +189,7 @@ func features() []feature {
 			},
 			jobs: []job{
 				{"last logins", onStoreNodes, inside, func(n *node) runner { return n.directory.RecordLogins }},
+				{"TLS ticket keys", onServingNodes, inside, func(n *node) runner { return n.tickets.Run }},
 				{"imported passwords", onStoreNodes, inside, func(n *node) runner { return n.lists.Run }}}},
 		{name: "LDAP directories", tables: ldapsource.Tables,
 			admin: func(n *node, s *admin.Server) { n.sources.Register(s) },

@@ -47,7 +47,7 @@ func (n *node) tunneledListeners() []serving.Listener {
 }
 
 func (n *node) newClients() *serving.Clients {
-	c := &serving.Clients{Ports: n.ports, TLS: &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: n.certificate.Get},
+	c := &serving.Clients{Ports: n.ports, TLS: n.tickets.Use(&tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: n.certificate.Get}),
 		Listeners: n.clientListeners(), Tunneled: n.tunneledListeners(), Tunnel: n.gateway.Listen, Ready: n.ready, Cluster: n.cluster,
 		Duty: n.duty, Queue: n.mailflow.Queue, Lookup: n.directory.Lookup, Sessions: n.meters.Sessions, HasZones: n.site.HasZones}
 	if n.role != store.RoleStore {

@@ -25,6 +25,7 @@ import (
 	"github.com/quorumail/quorumail/ops/health/alert"
 	"github.com/quorumail/quorumail/ops/health/survey"
 	"github.com/quorumail/quorumail/ops/health/weekly"
+	"github.com/quorumail/quorumail/ops/internal/logincache"
 	"github.com/quorumail/quorumail/ops/internal/monitoring/statistics"
 	"github.com/quorumail/quorumail/ops/internal/people/oidcadmin"
 	"github.com/quorumail/quorumail/ops/internal/people/scim"
@@ -56,6 +57,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/space"
 	"github.com/quorumail/quorumail/ops/node/internal/statecheck"
 	"github.com/quorumail/quorumail/ops/node/internal/status"
+	"github.com/quorumail/quorumail/ops/node/internal/tlstickets"
 	"github.com/quorumail/quorumail/ops/node/offline"
 	"github.com/quorumail/quorumail/ops/node/supervisor"
 	"github.com/quorumail/quorumail/ops/seal"
@@ -114,6 +116,7 @@ type node struct {
 	keys        *clusterkeys.Keys
 	roster      *roster.Roster
 	site        *site.Site
+	logins      *logincache.Cache
 	sources     *ldapsource.Service
 	directory   *directory.Directory
 	lists       *lists.Lists
@@ -134,6 +137,7 @@ type node struct {
 
 	// Created by attachCluster.
 	cluster     *cluster.Node
+	tickets     *tlstickets.Keys
 	secretsKey  *seal.Keeper
 	status      *status.Reporter
 	manager     *membership.Manager
@@ -321,6 +325,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	}
 	clients := n.newClients()
 	parts.Start(background, "restricted sessions", n.watchSessions(clients))
+	parts.Start(background, "login cache", func(ctx context.Context) error { return n.logins.Run(ctx, clients.Accounts) })
 	if err := clients.Serve(ctx, fail); err != nil {
 		return err
 	}

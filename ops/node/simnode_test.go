@@ -26,6 +26,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/ops/node/internal/space"
 	"github.com/quorumail/quorumail/ops/node/machine"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/queue/route/routetest"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
@@ -126,7 +127,7 @@ func (n *simNode) newProcess() (*simProcess, *join.Joiner) {
 	n.id.Starts++
 	p := &simProcess{s: n.s, on: n, network: n.s.net.Host(n.name)}
 	p.ctx, p.cancel = context.WithCancel(context.WithoutCancel(n.s.ctx))
-	p.node = &node{host: &host{cfg: n.config(), log: p.newLogger(), meters: meters.New(), id: n.id, ports: &serving.Ports{Node: n.config()},
+	p.node = &node{memory: membudget.New(128 << 20), host: &host{cfg: n.config(), log: p.newLogger(), meters: meters.New(), id: n.id, ports: &serving.Ports{Node: n.config()},
 		platform: platform{fs: n.disk.volume.Mount(p.beforeWrite), network: p.network, exit: p.exit, tune: p.tune}}}
 	p.assumeRole()
 	p.users.Add(1)

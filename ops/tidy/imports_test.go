@@ -73,7 +73,7 @@ var session = []string{"=store", "=store/storepb", "store/replica", "=store/stat
 // layers below it. It belongs to the layer with the longest matching folder.
 var opsLayers = [][]string{
 	// Basics. The two packages under ops/node are leaves that keep their released import paths.
-	{"ops/admin", "ops/config", "ops/health", "ops/seal", "ops/node/identity", "ops/node/machine"},
+	{"ops/admin", "ops/config", "ops/health", "ops/seal", "ops/node/identity", "ops/node/machine", "ops/internal/peercall", "ops/internal/logincache"},
 	// The directory of domains and accounts.
 	{"ops/directory", "ops/internal/people/profile"},
 	// Features: every folder that is not listed elsewhere.

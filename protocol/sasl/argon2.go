@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"golang.org/x/crypto/argon2"
+	"golang.org/x/sync/semaphore"
 )
 
 // Argon2 says what one hash costs (RFC 9106 §3.1).
@@ -115,6 +116,8 @@ type HasherConfig struct {
 	// Waiting is the number of callers that may wait for a turn; 0: 256. Beyond it, the newest call
 	// of the client with the most waiting calls fails with ErrBusy (see WithClient).
 	Waiting int
+	// MemoryBytes bounds the memory of the running hashes, except that two can always run. 0: no bound.
+	MemoryBytes int64
 }
 
 // Hasher makes and verifies slow hashes, a bounded number at once.
@@ -122,6 +125,9 @@ type Hasher struct {
 	costs func() Argon2
 	queue *hashQueue
 	count func() // tests count hashes here
+
+	memory        *semaphore.Weighted
+	maxShareBytes int64 // the most that one hash takes from memory
 }
 
 // NewHasher makes a Hasher.
@@ -137,7 +143,9 @@ func NewHasher(cfg HasherConfig) (*Hasher, error) {
 	if err := cfg.Costs().validate(); err != nil {
 		return nil, fmt.Errorf("sasl: %w", err)
 	}
-	return &Hasher{costs: cfg.Costs, queue: &hashQueue{maxRunning: cfg.Concurrent, maxWaiting: cfg.Waiting}, count: func() {}}, nil
+	h := &Hasher{costs: cfg.Costs, queue: &hashQueue{maxRunning: cfg.Concurrent, maxWaiting: cfg.Waiting}, count: func() {}}
+	h.memory, h.maxShareBytes = semaphore.NewWeighted(max(cfg.MemoryBytes, 0)), max(cfg.MemoryBytes, 0)/2
+	return h, nil
 }
 
 // Hash makes the stored form of a password. It waits for its turn until ctx ends. Errors wrap ErrPassword, ErrBusy, or what ended ctx.
@@ -207,7 +215,7 @@ func (h *Hasher) NeedsRehash(stored string) bool {
 }
 
 func (h *Hasher) compute(ctx context.Context, p argon2Hash, prepared string, size uint32) ([]byte, error) {
-	leave, err := h.enter(ctx)
+	leave, err := h.enterWithMemory(ctx, int64(p.MemoryKiB)<<10)
 	if err != nil {
 		return nil, err
 	}
@@ -225,6 +233,20 @@ func (h *Hasher) enter(ctx context.Context) (leave func(), err error) {
 		return nil, err
 	}
 	return h.queue.leave, nil
+}
+
+// enterWithMemory waits for a turn, and then for the memory of one hash.
+func (h *Hasher) enterWithMemory(ctx context.Context, sizeBytes int64) (leave func(), err error) {
+	endTurn, err := h.enter(ctx)
+	if err != nil || h.maxShareBytes == 0 {
+		return endTurn, err
+	}
+	sizeBytes = min(sizeBytes, h.maxShareBytes)
+	if h.memory.Acquire(ctx, sizeBytes) != nil {
+		endTurn()
+		return nil, fmt.Errorf("wait to check a password: %w", context.Cause(ctx))
+	}
+	return func() { h.memory.Release(sizeBytes); endTurn() }, nil
 }
 
 type turnKey struct{}

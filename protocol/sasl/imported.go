@@ -45,7 +45,7 @@ func (h *Hasher) verifyImported(ctx context.Context, stored, typed, prepared str
 	if err != nil {
 		return false, fmt.Errorf("%w: %w", ErrStored, err)
 	}
-	leave, err := h.enter(ctx)
+	leave, err := h.enterWithMemory(ctx, maxMemoryKiB<<10) // its real cost is not known here
 	if err != nil {
 		return false, err
 	}

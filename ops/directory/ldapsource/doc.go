@@ -14,6 +14,9 @@
 // becomes a memo of the account that expires. That hash decides only while no server gives a verdict. A wrong password is noted in memory and not tried
 // again until the user's password changes.
 //
+// The users of a failed node do not bind. Package logincache verifies their passwords, and one
+// reading of the directory shows that these have not changed (failover.go).
+//
 // Domain controllers accept the previous password for a while after a change. For their accounts, a
 // second sealed memo has the hashes of the current and the previous password (history.go). The sync
 // or login that notices a change updates that memo before it replaces the placeholder.

@@ -39,6 +39,7 @@ type login struct {
 	isLast      bool       // the password is the remembered one
 	hash        string     // of the password, where it has been made
 	confirmed   bool       // by the directory, just now
+	version     string     // of the password when the directory last accepted it; "": unknown
 }
 
 // CheckPassword implements directory.Sources.
@@ -80,8 +81,15 @@ func (l *login) check(ctx context.Context) (_ *storepb.Credential, err error) {
 	if err := l.compareWithLast(ctx); err != nil {
 		return nil, err
 	}
+	if l.failsOver(ctx) { // not added to l.accepted: the reading may already be trustAccepted old
+		l.cfg.Shared.Remember(l.sharedAs(l.hash), l.password, l.version)
+		return l.placeholder, nil
+	}
 	if err := l.decide(ctx); err != nil {
 		return nil, err
+	}
+	if l.src.remember > 0 && l.hash != "" {
+		l.cfg.Shared.Remember(l.sharedAs(l.hash), l.password, l.version)
 	}
 	if l.confirmed || l.last.lasts(l.cfg.Now().Add(trustAccepted), l.src.remember) {
 		l.accepted.Remember(l.account.Id, 0, l.password, l.placeholder.GetArgon2())
@@ -101,7 +109,8 @@ func (l *login) compareWithLast(ctx context.Context) (err error) {
 		return l.makeHash(ctx)
 	}
 	hash, _ := l.matching.Lookup(l.account.Id, 0, l.password)
-	if l.isLast = hash == l.last.Hash; !l.isLast {
+	l.version, l.isLast = l.cfg.Shared.Match(l.sharedAs(l.last.Hash), l.password)
+	if l.isLast = l.isLast || hash == l.last.Hash; !l.isLast {
 		if l.isLast, err = l.hasher.Verify(ctx, l.last.Hash, l.password); l.isLast {
 			l.matching.Remember(l.account.Id, 0, l.password, l.last.Hash)
 		}
@@ -138,7 +147,7 @@ func (l *login) decide(ctx context.Context) error {
 		if err := l.refusePrevious(ctx, p); err != nil {
 			return err
 		}
-		l.confirmed = true
+		l.confirmed, l.version = true, passwordVersion(p)
 		return l.accept(ctx, p)
 	}
 	if err := l.refuse(ctx, p, verdict); err != nil {

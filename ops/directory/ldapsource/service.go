@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
+	"github.com/quorumail/quorumail/ops/internal/logincache"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
@@ -28,13 +29,14 @@ type Store interface {
 	storerecord.Store
 }
 
-// Config says how a Service works. All fields but Tables are required.
+// Config says how a Service works. All fields but Tables and Shared are required.
 type Config struct {
 	Store          Store
 	Tables         storerecord.Tables // whose records end with their group; nil: none
 	Sealer         *seal.Sealer
 	Leads          func() bool          // whether this node is the one that syncs
 	RememberLogins func() time.Duration // how long a node may note in memory that a password was right
+	Shared         *logincache.Cache    // passwords that any node has verified; nil: none
 	Now            func() time.Time
 	Logger         *slog.Logger
 }
@@ -63,6 +65,8 @@ type source struct {
 	options
 	client  *ldapclient.Client
 	syncing chan struct{} // holds a token while this node syncs it
+
+	versions passwordVersions
 }
 
 // New makes a Service.

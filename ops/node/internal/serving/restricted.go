@@ -27,5 +27,15 @@ func (c *Clients) EndSessionsIf(forbidden func(listener string, account store.Ac
 	}
 }
 
+// Accounts returns the accounts that have a session, also through a front end.
+func (c *Clients) Accounts() map[store.AccountID]bool {
+	accounts := map[store.AccountID]bool{}
+	c.EndSessionsIf(func(_ string, account store.AccountID, _ netip.Addr) bool {
+		accounts[account] = true
+		return false
+	})
+	return accounts
+}
+
 // tunneledSuffix ends the names of the listeners for front ends.
 const tunneledSuffix = " for front ends"

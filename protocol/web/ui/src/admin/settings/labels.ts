@@ -27,6 +27,7 @@ export const labels: Record<string, string> = words('admin.settings.labels', {
   'auth.failures_before_delay': 'Failed logins before a delay',
   'auth.max_delay': 'Longest delay after failed logins',
   'auth.cache_ttl': 'Cache password checks for',
+  'auth.share_cache': 'Share cached password checks between nodes',
   'auth.offer_scram': 'Offer SCRAM login',
   'auth.scram_iterations': 'SCRAM iterations',
   'auth.argon2_memory': 'Memory per password hash',
