@@ -37,6 +37,36 @@ func TestPeopleBehindOneAddressHavePlacesOfTheirOwn(t *testing.T) {
 	}
 }
 
+func TestLimitOfAnAddressGrowsWithItsAccounts(t *testing.T) {
+	const limit, accounts = 100, 667
+	p := NewPlaces[int]()
+	expectRoom := func(from netip.Addr, want int) {
+		t.Helper()
+		got := 0
+		for l := p.Enter(from, limit); l != nil; l = p.Enter(from, limit) {
+			defer l.Leave()
+			got++
+		}
+		if got != want {
+			t.Errorf("%s has room for %d unauthenticated connections, want %d", from, got, want)
+		}
+	}
+	var sessions []*Place[int]
+	for i := range 3 * accounts { // further sessions of an account add nothing
+		sessions = append(sessions, p.Enter(office, limit))
+		sessions[i].LogIn(i%accounts, limit)
+	}
+	expectRoom(office, accounts)
+	expectRoom(office.Next(), limit)
+	for _, l := range sessions {
+		l.Leave()
+	}
+	expectRoom(office, limit)
+	if len(p.accounts) != 0 {
+		t.Errorf("still counted: %v", p.accounts)
+	}
+}
+
 func TestPlacesOfIPv6AndLoopback(t *testing.T) {
 	p := NewPlaces[int]()
 	if p.Enter(netip.MustParseAddr("2001:db8::1"), 1) == nil || p.Enter(netip.MustParseAddr("2001:db8::2"), 1) != nil {
