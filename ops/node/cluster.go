@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"net"
+	"os"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
@@ -82,6 +83,13 @@ func (n *node) isOffsite(id cluster.ServerID) bool {
 	return n.replica.RoleOf(store.ServerID(id)) == store.RoleReplica
 }
 
+// stragglerWait lets a test choose how long a delivery waits for the last copy of its body. A late
+// copy costs another command, so counts of work would depend on the machine. Zero is the default.
+func stragglerWait() time.Duration {
+	wait, _ := time.ParseDuration(os.Getenv("QUORUMAIL_TEST_STRAGGLER_WAIT"))
+	return wait
+}
+
 // openReplica creates the replica and the parts that use it. They propose nothing before the
 // cluster is open.
 func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
@@ -89,7 +97,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	n.replica, err = replica.New(tuned(n.platform, replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
 		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers, Tier: n.tierReader,
 		Leader:  func() store.ServerID { return n.roster.Leader() },
-		DataDir: n.cfg.DataDir, FS: n.platform.fs,
+		DataDir: n.cfg.DataDir, FS: n.platform.fs, Intervals: replica.Intervals{Straggler: stragglerWait()},
 		SpoolDir: identity.Bodies(n.cfg.DataDir), FreeBytes: n.leastFreeBytes, BodyFreeBytes: n.bodyFreeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
 		OnAccepted: n.receipts.Record, Lag: func() uint64 { return n.roster.Lag() }, Metrics: n.meters.Replica, Logger: n.log,
 		Undelete: func() time.Duration { return config.MailboxUndeleteWindow.From(n.directory.Lookup) }}))

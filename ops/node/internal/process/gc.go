@@ -9,7 +9,7 @@ import (
 
 const (
 	// garbagePercent lets garbage grow to twice the live heap. A node's live heap is small, so this
-	// costs an idle node about 2 MiB and saves about 5% of CPU time under load (docs/performance.md).
+	// costs an idle node about 2 MiB and saves about 5% of CPU time under load.
 	garbagePercent = 200
 	// mostGarbageBytes caps the garbage of a busy node, unless the live heap is larger.
 	mostGarbageBytes = 160 << 20
