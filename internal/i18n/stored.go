@@ -48,7 +48,7 @@ func recognize(text string, budget *int) Message {
 			continue
 		}
 		*budget--
-		if found := p.regexp.FindStringSubmatchIndex(text); found != nil && found[2] < ownEnd {
+		if found := p.regexp().FindStringSubmatchIndex(text); found != nil && found[2] < ownEnd {
 			best, at, ownEnd = p, found, found[2] // a later pattern must begin earlier
 		}
 	}
@@ -65,7 +65,7 @@ func recognize(text string, budget *int) Message {
 // pattern matches the texts that one format produces.
 type pattern struct {
 	code    string
-	regexp  *regexp.Regexp // group 1 is the message, and each further group a verb
+	regexp  func() *regexp.Regexp // group 1 is the message, and each further group a verb
 	verbs   []verb
 	args    int
 	current string // for a format without verbs: today's wording
@@ -104,7 +104,8 @@ func compile(code, format string) *pattern {
 		source, end, p.args = source+v.group(), v.end, max(p.args, v.arg+1)
 	}
 	literal(format[end:])
-	p.regexp = regexp.MustCompile(source + `)$`)
+	// All patterns together take megabytes when compiled, and a node needs few of them.
+	p.regexp = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(source + `)$`) })
 	return p
 }
 
