@@ -48,7 +48,8 @@
 // With Config.Notified, Run sleeps until the mail changes. It indexes every message, at full speed
 // on an idle node, and yields to a busy one (pace.go). It pauses while the node is not ready.
 // New mail comes before imports and rebuilds, and stops yielding when it has waited too long. Slow
-// documents are extracted in the background, and hold up only their account (slow.go).
+// documents are extracted in the background, and hold up only their account (slow.go). While two
+// accounts have one each, all mailboxes wait at their next message with a document.
 //
 // A message is waiting from when it is in a mailbox until a block with its words is committed. The
 // metric counts these messages when it is collected, so it is exact whatever Run is doing.
