@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
@@ -30,11 +31,14 @@ const (
 type Keys struct {
 	nodes peercall.Nodes
 	ring  tls.Config // only encrypts and decrypts
+	// Until Run starts, the node may be replaying old memberships, which would look like removals.
+	running atomic.Bool
 
 	mu      sync.Mutex
 	own     [32]byte
 	created map[[32]byte]time.Time
 	revoked map[[32]byte]bool // SHA-256 of the keys that a former store node knows
+	members []cluster.Server  // the store nodes at the last check
 }
 
 // sharedKey has an age instead of a time, so that the clocks need not agree.
@@ -58,15 +62,14 @@ func (k *Keys) Use(c *tls.Config) *tls.Config {
 
 // Run rotates and exchanges the keys until ctx ends. A node that restarts asks for them itself.
 func (k *Keys) Run(ctx context.Context) error {
+	k.running.Store(true)
 	told := map[cluster.ServerID]bool{}
 	for {
-		if slices.ContainsFunc(slices.Collect(maps.Keys(told)), k.isOutsider) {
-			k.revokeAll()
-		}
+		members := k.followMembers()
 		if k.rotate() {
 			clear(told)
 		}
-		for _, node := range k.nodes.List() {
+		for _, node := range members {
 			told[node.ID] = told[node.ID] || k.exchange(ctx, node.ID)
 		}
 		if !task.Tick(ctx, retryEvery) {
@@ -79,29 +82,45 @@ func (k *Keys) Run(ctx context.Context) error {
 func (k *Keys) exchange(ctx context.Context, with cluster.ServerID) bool {
 	ctx, cancel := context.WithTimeout(ctx, retryEvery)
 	defer cancel()
-	theirs, err := peercall.Ask[[]sharedKey](ctx, k.nodes.Call, with, Method, k.merge(nil))
+	// The first call has no keys, because a witness is listed as a store node while its role is unknown.
+	theirs, err := peercall.Ask[[]sharedKey](ctx, k.nodes.Call, with, Method, []sharedKey{})
 	if err == nil {
-		k.merge(theirs)
+		_, err = peercall.Ask[[]sharedKey](ctx, k.nodes.Call, with, Method, k.merge(theirs))
 	}
 	return err == nil || cluster.IsUnknownMethod(err)
 }
 
 // Answer serves Method.
 func (k *Keys) Answer(ctx context.Context, from cluster.ServerID, raw []byte) ([]byte, error) {
-	if k.isOutsider(from) {
+	// A removal is handled first, or it would also revoke the key that the caller has made since.
+	if !includes(k.followMembers(), from) {
 		return nil, errors.New("only store nodes share TLS ticket keys")
 	}
 	return peercall.Handler(k.merge)(ctx, from, raw)
 }
 
-func (k *Keys) isOutsider(id cluster.ServerID) bool {
-	return !slices.ContainsFunc(k.nodes.List(), func(s cluster.Server) bool { return s.ID == id })
+func includes(nodes []cluster.Server, id cluster.ServerID) bool {
+	return slices.ContainsFunc(nodes, func(s cluster.Server) bool { return s.ID == id })
+}
+
+// followMembers returns the store nodes, and revokes all keys if one has been removed.
+func (k *Keys) followMembers() []cluster.Server {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	current := k.nodes.List()
+	if !k.running.Load() {
+		return current
+	}
+	if slices.ContainsFunc(k.members, func(s cluster.Server) bool { return !includes(current, s.ID) }) {
+		k.revokeAll()
+	}
+	k.members = current
+	return current
 }
 
 // revokeAll deletes the keys, and keeps a node that learns of a removal later from sending them back.
+// The caller holds k.mu.
 func (k *Keys) revokeAll() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
 	for secret := range k.created {
 		k.revoked[sha256.Sum256(secret[:])] = true
 	}

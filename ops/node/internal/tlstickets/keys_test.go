@@ -1,8 +1,10 @@
 package tlstickets
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
+	"errors"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -11,6 +13,34 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/internal/peercall"
 )
+
+func TestNodeThatDoesNotTakePartGetsNoKeys(t *testing.T) {
+	var sent []byte
+	k := New(peercall.Nodes{Call: func(_ context.Context, _ cluster.ServerID, _ string, req []byte) ([]byte, error) {
+		sent = append(sent, req...)
+		return nil, errors.New("refused")
+	}})
+	if done := k.exchange(t.Context(), "witness"); done || bytes.Contains(sent, []byte("secret")) {
+		t.Errorf("done: %v, sent %s", done, sent)
+	}
+}
+
+func TestRemovalSparesTheNewKeyOfAFasterNode(t *testing.T) {
+	members := []cluster.Server{{ID: "a"}, {ID: "b"}, {ID: "c"}}
+	b := New(peercall.Nodes{List: func() []cluster.Server { return members }})
+	b.running.Store(true)
+	b.followMembers()
+	old := b.own
+	members = members[:2]
+	a := New(peercall.Nodes{Call: func(ctx context.Context, _ cluster.ServerID, _ string, req []byte) ([]byte, error) {
+		return b.Answer(ctx, "a", req)
+	}})
+	a.exchange(t.Context(), "b")
+	b.followMembers()
+	if hasNew, hasOld := !b.created[a.own].IsZero(), !b.created[old].IsZero(); !hasNew || hasOld {
+		t.Errorf("has the new key: %v, has the old key: %v", hasNew, hasOld)
+	}
+}
 
 func TestKeysRotateExpireAndEndWithARemoval(t *testing.T) {
 	// The smallest TLS 1.3 server state: version, type, suite, time, a secret, and empty lists.
