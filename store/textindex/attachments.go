@@ -25,8 +25,7 @@ type attachments struct {
 	extractor Extractor
 	logger    *slog.Logger
 	warning   rate.Sometimes
-	turn      chan struct{} // holds a value for each extraction
-	searching chan struct{} // holds a value during that of a search, so searches leave a turn to Run
+	searching chan struct{} // holds a value during the extraction for a search; Run has its own limit
 	mac       cipher.AEAD   // for contentKey
 
 	byMessage recent[store.BodyID, []string] // folded
@@ -36,7 +35,7 @@ type attachments struct {
 func newAttachments(cfg Config) (*attachments, error) {
 	mac, err := newMAC()
 	return &attachments{extractor: cfg.Extractor, logger: cfg.Logger, warning: rate.Sometimes{Interval: outageLogEvery},
-		turn: make(chan struct{}, maxExtractions), searching: make(chan struct{}, 1), mac: mac}, err
+		searching: make(chan struct{}, 1), mac: mac}, err
 }
 
 // Documents returns the parts of a message whose text the index extracts.
@@ -69,12 +68,6 @@ func (a *attachments) documents(st *mime.Structure) (parts []*mime.Part) {
 
 // texts returns a slice that is not nil, and must not be changed, or an error.
 func (a *attachments) texts(ctx context.Context, id store.BodyID, st *mime.Structure, content io.ReaderAt) ([]string, error) {
-	select {
-	case a.turn <- struct{}{}:
-		defer func() { <-a.turn }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 	if texts, ok := a.byMessage.get(id); ok { // a search and the index often want the same new message
 		return texts, nil
 	}

@@ -20,6 +20,8 @@ type worker struct {
 	raw, packed []byte // of one section
 	// late says, by job.bulk, that such mail of this node's own accounts has waited for takeOverAfter.
 	late map[bool]bool
+	// askedFor is how long the requests to each node have taken in this round.
+	askedFor map[store.ServerID]time.Duration
 }
 
 // newEntry is a message that the index does not have yet.

@@ -64,6 +64,9 @@ func (w *worker) ask(ctx context.Context, j job, uid store.UID) (o offer, err er
 	asked := time.Now()
 	answer, err := w.cfg.Peers.Ask(ctx, j.indexer, request)
 	w.pace.waited(time.Since(asked) - askCost)
+	if w.askedFor[j.indexer] += time.Since(asked); w.askedFor[j.indexer] >= maxAskTime {
+		w.peerFailed[j.indexer] = time.Now()
+	}
 	switch {
 	case err != nil:
 	case len(answer) == 1 && answer[0] == answerLater:

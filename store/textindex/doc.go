@@ -41,7 +41,7 @@
 // While a block is made, it takes some 10 MiB of memory; a search holds one block at a time. The
 // backlog has one small entry for each mailbox that is behind. Of a part that is neither text
 // nor a document, only the header and the first bytes are read. Package doctext bounds documents.
-// The caches take 12 MiB, and each of two extractions holds up to 8 MiB of documents.
+// The caches take 12 MiB, and each of three extractions (two of Run, one of a search) holds up to 8 MiB of documents.
 //
 // # Scheduling
 //

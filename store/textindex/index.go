@@ -132,6 +132,7 @@ func Open(cfg Config) (*Index, error) {
 	x.backlog.jobs = map[store.AccountID]map[store.MailboxID]*job{}
 	x.pace = pace{share: cfg.Share, lastChange: x.changes.latest, readCPU: readCPUTimes}
 	x.extractions.background = map[store.BodyID]*extraction{}
+	x.extractions.waited = map[store.AccountID]time.Duration{}
 	var err error
 	if x.attachments, err = newAttachments(cfg); err != nil {
 		return nil, fmt.Errorf("textindex: %w", err)

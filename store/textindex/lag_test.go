@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -109,6 +110,59 @@ func TestSlowDocumentsDelayOnlyTheirAccount(t *testing.T) {
 		found, err := r.x.Find(r.Context(), account, 1, q)
 		if waiting, _ := r.gather(); err != nil || len(found.Has) != 4 || len(found.May) != 1 || waiting != 1 {
 			r.Errorf("the slow documents: %+v, %v, and %d wait", found, err, waiting)
+		}
+	})
+}
+
+// timedDocuments takes the time that a document names after its first word.
+type timedDocuments struct{ plainDocuments }
+
+func (d *timedDocuments) Extract(ctx context.Context, documents []io.Reader) ([]string, error) {
+	texts, err := d.plainDocuments.Extract(ctx, documents)
+	if cost, err := time.ParseDuration(strings.Fields(texts[0])[1]); err == nil {
+		task.Sleep(ctx, cost)
+	}
+	return texts, err
+}
+
+func TestDocumentsInManyFoldersDelayOnlyTheirAccount(t *testing.T) {
+	for _, cost := range []time.Duration{extractionWait / 10, extractionWait * 9 / 10} {
+		simulate(t, func(r *rig) {
+			r.x.attachments.extractor = &timedDocuments{}
+			r.mail.dated, r.mail.owners = true, map[uint64]store.AccountID{9: account + 1}
+			r.run()
+			r.pass(time.Second)
+			for i := range uint64(200) {
+				r.mail.add(100+i, []byte(mt.Part("application/pdf", fmt.Sprint("kho ", cost, " ", i))))
+			}
+			r.pass(2 * time.Second)
+			uid := r.mail.add(9, []byte(mt.Part("application/pdf", "kho 0s")))
+			r.pass(5 * time.Second)
+			found, err := r.x.Find(r.Context(), account+1, 9, Query{Pattern: mime.NewPattern("kho"), Attachments: true})
+			if err != nil || !slices.Contains(found.Has, uid) {
+				r.Errorf("%v for each document: the other account's message: %+v, %v", cost, found, err)
+			}
+			r.pass(10 * time.Minute)
+			if waiting, _ := r.gather(); waiting != 0 {
+				r.Errorf("%v for each document: %d messages still wait", cost, waiting)
+			}
+		})
+	}
+}
+
+func TestSearchDoesNotDelayTheIndex(t *testing.T) {
+	simulate(t, func(r *rig) {
+		r.x.attachments.extractor = &timedDocuments{}
+		r.mail.dated, r.mail.owners = true, map[uint64]store.AccountID{9: account + 1}
+		slow := mt.Part("application/pdf", "kho 20s")
+		r.mail.add(1, []byte(slow))
+		r.run()
+		r.pass(3 * time.Second)
+		go r.x.AttachmentTexts(r.Context(), store.BodyID{1}, r.mail.sums[0].Structure, strings.NewReader(slow))
+		r.mail.add(9, []byte(mt.Part("application/pdf", "kho 0s")))
+		r.pass(3 * time.Second)
+		if waiting, _ := r.gather(); waiting != 1 {
+			r.Errorf("%d messages wait, want only the slow one", waiting)
 		}
 	})
 }

@@ -28,6 +28,8 @@ const (
 	// takeOverAfter is how long a message waits for another node to index it.
 	takeOverAfter = 20 * time.Second
 	askTimeout    = 2 * time.Second
+	// maxAskTime is how long a node's answers may take in one round, because all other mail waits meanwhile.
+	maxAskTime = 10 * time.Second
 	// askCost is about the CPU time of a request. The rest of its duration is waiting.
 	askCost = 100 * time.Microsecond
 	// peerPause is how long a node is not asked after a failure.

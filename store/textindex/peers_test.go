@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
@@ -186,6 +187,24 @@ func TestCopiesStayExactWhenBlocksDiffer(t *testing.T) {
 		m, err := readMeta(p.x.db, boxKey(account, 1))
 		if found := p.find("e"); err != nil || len(found.Has) != m.messages {
 			p.Errorf("the blocks have %d messages, want %d; %v", len(found.Has), m.messages, err)
+		}
+	})
+}
+
+func TestNodeStopsAskingAnIndexerThatAnswersSlowly(t *testing.T) {
+	simulatePair(t, func(p *pair) {
+		p.fault = func(ctx context.Context, req []byte) ([]byte, error) {
+			task.Sleep(ctx, askTimeout/2)
+			return p.indexer.x.Answer(req)
+		}
+		p.broken.Store(true)
+		for mailbox := range uint64(100) {
+			p.indexer.mail.add(1+mailbox, small)
+			p.mail.add(1+mailbox, small)
+		}
+		p.pass(takeOverAfter)
+		if waiting, _ := p.gather(); waiting > 0 {
+			p.Errorf("%d messages wait", waiting)
 		}
 	})
 }

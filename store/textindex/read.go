@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"time"
 
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
@@ -20,9 +19,7 @@ type reader struct {
 	buf      []byte
 	excerpts *excerpts
 
-	// Of the present block:
-	account store.AccountID
-	waited  time.Duration // for extractions
+	account store.AccountID // of the present block
 
 	// Of the present message:
 	place int

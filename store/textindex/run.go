@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/store"
 )
 
 // A mailbox is indexed as soon as it has messages for a full block. Fewer messages wait for more,
@@ -69,7 +70,7 @@ func (x *Index) wait(ctx context.Context, next time.Time) {
 // work does the jobs that are due. It returns when the next one is due, or zero if there is none.
 func (x *Index) work(ctx context.Context) (next time.Time) {
 	x.mu.RLock()
-	w := &worker{Index: x, db: x.db}
+	w := &worker{Index: x, db: x.db, askedFor: map[store.ServerID]time.Duration{}}
 	x.mu.RUnlock()
 	x.pace.begin()
 	for {
@@ -80,6 +81,8 @@ func (x *Index) work(ctx context.Context) (next time.Time) {
 		if w.reader == nil {
 			w.reader = newReader(x)
 		}
+		clear(x.extractions.waited)
+		clear(w.askedFor)
 		// Each mailbox gets one block per round, so that a large mailbox does not hold up the others.
 		for i, j := range jobs {
 			if i > 0 && !jobs[i-1].urgent() && time.Since(j.taken) >= bulkRound {
@@ -100,7 +103,7 @@ func (x *Index) work(ctx context.Context) (next time.Time) {
 }
 
 func (w *worker) do(ctx context.Context, j job) error {
-	w.reader.account, w.reader.waited = j.account, 0
+	w.reader.account = j.account
 	w.changeJob(j, func(now *job) { now.served = time.Now() })
 	switch {
 	case j.deleted:

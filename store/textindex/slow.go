@@ -12,8 +12,8 @@ import (
 
 const (
 	maxExtractions = 2 // at a time
-	// extractionWait is how long Run waits for the documents of one block. Then the block ends, and
-	// the extraction goes on while other mailboxes are indexed.
+	// extractionWait is how long Run waits for the documents of one account in one round. Then the
+	// block ends, and the extraction goes on while other accounts are indexed.
 	extractionWait = time.Second
 	// slowFactor times the duration of a slow extraction is how long its account counts as slow.
 	slowFactor = 10
@@ -25,7 +25,8 @@ var errExtracting = errors.New("textindex: documents are being extracted")
 // extractions keeps the documents of one account from delaying the others. Only Run uses it.
 type extractions struct {
 	running    sync.WaitGroup
-	background map[store.BodyID]*extraction // for which Run stopped waiting
+	background map[store.BodyID]*extraction      // for which Run stopped waiting
+	waited     map[store.AccountID]time.Duration // in this round
 }
 
 // extraction is that of one message's documents.
@@ -67,7 +68,7 @@ func (s *extractions) admit(account store.AccountID, id store.BodyID) error {
 			limit = 1
 		}
 	}
-	if running >= limit {
+	if running >= limit || s.waited[account] >= extractionWait {
 		return errExtracting
 	}
 	return nil
@@ -90,11 +91,11 @@ func (r *reader) awaitTexts(ctx context.Context, m *message) ([]string, error) {
 		texts, e.err = r.attachments.texts(ctx, m.id, m.structure, m.content)
 		e.slowTo = time.Now().Add(slowFactor * time.Since(began))
 	})
+	defer func() { s.waited[r.account] += time.Since(began) }()
 	select {
 	case <-e.done:
-		r.waited += time.Since(began)
 		return texts, e.err
-	case <-time.After(extractionWait - r.waited):
+	case <-time.After(extractionWait - s.waited[r.account]):
 	}
 	body := m.body
 	m.body, r.excerpts, s.background[m.id] = nil, new(excerpts), e
