@@ -69,7 +69,7 @@ func (l *officeLog) add(row string, due, start, end time.Time) {
 }
 
 // clientDetails are what differs between the same error of two clients.
-var clientDetails = regexp.MustCompile(` [\d.:]+->[\d.:]+\d|/dav/[^:]*|\n`)
+var clientDetails = regexp.MustCompile(` [\d.:]+->[\d.:]+\d|/dav/[^:]*| stream ID \d+;|\n`)
 
 func (l *officeLog) failed(what string, err error) {
 	l.mu.Lock()

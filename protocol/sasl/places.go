@@ -72,6 +72,13 @@ func (l *Place[A]) LogIn(account A, limit int) bool {
 	return true
 }
 
+// Account returns the account that has logged in on the place, if any.
+func (l *Place[A]) Account() (account A, ok bool) {
+	l.of.mu.Lock()
+	defer l.of.mu.Unlock()
+	return l.owner.account, l.owner.loggedIn
+}
+
 // Leave gives the place back. It may be called again.
 func (l *Place[A]) Leave() {
 	l.of.mu.Lock()

@@ -37,7 +37,12 @@ func withPlace(ctx context.Context, c net.Conn) context.Context {
 
 // claimPlace counts a request's connection as an account's, so that an office behind one router does not use up the places of its address.
 func (s *Server) claimPlace(r *http.Request, account store.AccountID) {
-	r.Context().Value(placeKey{}).(*sasl.Place[store.AccountID]).LogIn(account, s.cfg.PerAddress())
+	placeOf(r).LogIn(account, s.cfg.PerAddress())
+}
+
+// placeOf returns the place of a request's connection.
+func placeOf(r *http.Request) *sasl.Place[store.AccountID] {
+	return r.Context().Value(placeKey{}).(*sasl.Place[store.AccountID])
 }
 
 // addressOf is the zero address for what is not "address:port".

@@ -138,6 +138,36 @@ func TestRequestsWithoutLoginAreLimited(t *testing.T) {
 	})
 }
 
+func TestColleaguesDoNotShareTheLimitOfRequests(t *testing.T) {
+	var served atomic.Int32
+	page := func(_ http.ResponseWriter, r *http.Request) {
+		if r.URL.RawQuery == "login" {
+			placeOf(r).LogIn(7, 1)
+			return
+		}
+		served.Add(1)
+		<-time.After(time.Second)
+	}
+	whileServing(t, page, func(t *testing.T, l pipes, _ func()) {
+		user, colleague := l.dialHTTP2(t, 1), l.dialHTTP2(t, 1)
+		defer user.Close()
+		defer colleague.Close()
+		get := func(c *http.ClientConn, query string, times int) int32 {
+			for range times {
+				r, _ := http.NewRequest("GET", "https://mail.example.test/?"+query, nil)
+				go c.RoundTrip(r)
+				synctest.Wait()
+			}
+			return served.Swap(0)
+		}
+		get(user, "login", 1)
+		if a, b := get(user, "", 4), get(colleague, "", 20); a != 4 || b != 2 {
+			t.Errorf("%d requests of a logged-in connection and %d of another from its address were served at once", a, b)
+		}
+		<-time.After(2 * time.Second)
+	})
+}
+
 func (p pipes) dialHTTP2(t *testing.T, host byte) *http.ClientConn {
 	transport := &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 		DialContext: func(context.Context, string, string) (net.Conn, error) { return p.dial(host).NetConn(), nil }}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/quorumail/quorumail/protocol/sasl"
+	"github.com/quorumail/quorumail/store"
 )
 
 // requestsPerConnection times the limits of connections are those of requests without a login.
@@ -16,16 +17,21 @@ type strangerKey struct{}
 
 // limitStrangers bounds the requests under way that have shown no login. With HTTP/2 each connection can hold a hundred, with their headers and bodies.
 func (s *Server) limitStrangers(next http.Handler) http.HandlerFunc {
-	places := sasl.NewPlaces[struct{}]()
+	places := sasl.NewPlaces[store.AccountID]()
 	var open atomic.Int64
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.ProtoMajor < 2 {
 			next.ServeHTTP(w, r)
 			return
 		}
-		place := places.Enter(addressOf(r.RemoteAddr), requestsPerConnection*s.cfg.PerAddress())
+		limit := requestsPerConnection * s.cfg.PerAddress()
+		place := places.Enter(addressOf(r.RemoteAddr), limit)
 		if place == nil {
 			s.refuseRequest("address")
+		}
+		// After a failover, all browsers of an office reload at once from one address.
+		if account, ok := placeOf(r).Account(); ok {
+			place.LogIn(account, limit)
 		}
 		leave := sync.OnceFunc(func() { place.Leave(); open.Add(-1) })
 		defer leave()
