@@ -71,9 +71,11 @@ func (c *Cache) Run(ctx context.Context, sessions func() map[store.AccountID]boo
 
 // Share runs one round. sessions returns the accounts that have a session on this node.
 func (c *Cache) Share(ctx context.Context, sessions func() map[store.AccountID]bool) {
-	enabled := c.enabled()
+	enabled, peers := c.enabled(), c.cfg.Peers()
 	c.renew(sessions)
 	c.mu.Lock()
+	// A node that is listed again may have another role, so it must first answer an empty message.
+	maps.DeleteFunc(c.peers, func(id cluster.ServerID, _ *peer) bool { return !slices.Contains(peers, id) })
 	if !enabled {
 		clear(c.entries)
 		clear(c.peers)
@@ -87,7 +89,7 @@ func (c *Cache) Share(ctx context.Context, sessions func() map[store.AccountID]b
 		return
 	}
 	var calls sync.WaitGroup
-	for _, id := range c.cfg.Peers() {
+	for _, id := range peers {
 		calls.Go(func() { c.update(ctx, id, added, renewed) })
 	}
 	calls.Wait()
